@@ -91,7 +91,7 @@ public sealed class AuthorizationTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_configs_of_a_new_topic_are_shown_only_with_DescribeConfigs() => RunAsync(async (s, user) =>
     {
         await s.ChangeUsersAsync(new CreateAcls([OnCluster(User, Create), OnTopic(User, DescribeConfigs, "shown")]));
@@ -141,7 +141,7 @@ public sealed class AuthorizationTests
         Assert.Equal(2, writes.Count);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Authorized_operations_are_those_of_the_user() => RunAsync(async (s, user) =>
     {
         await s.ChangeUsersAsync(new CreateAcls([OnCluster(User, Create)]));
@@ -158,7 +158,7 @@ public sealed class AuthorizationTests
         static int Bits(params AclOperation[] operations) => operations.Sum(o => 1 << (int)o);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_fetch_that_waits_while_its_right_is_denied_returns_no_records() => RunAsync(async (s, user) =>
     {
         var fetch = user.CallAsync<FetchResponse>(Fetch(30_000, Mine), ByName);

@@ -115,7 +115,7 @@ public sealed partial class ControlPlaneTokenTests
         (await cluster.A.Client.ControlAsync<object>(HttpMethod.Delete, "api/pause")).AssertProblem(ApiErrorCode.NotFound);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_settings_name_who_reads_and_who_operates() => RunAsync(async (cluster, issuer) =>
     {
         cluster.A.ControlPlane.Settings.AddRange("Oidc:Readers=role:Viewer", "Oidc:Operators=oid:ann");
@@ -182,7 +182,7 @@ public sealed partial class ControlPlaneTokenTests
         await AssertNothingLeaksAsync(cluster, issuer);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Both_timelines_name_who_has_attached_and_who_has_scheduled_a_switchover() => RunPairAsync(async (cluster, issuer) =>
     {
         var client = $"{Environment.UserName}@{Environment.MachineName}";

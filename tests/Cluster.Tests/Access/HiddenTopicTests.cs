@@ -45,7 +45,7 @@ public sealed class HiddenTopicTests
             Assert.True(differences.Count == 0, string.Join('\n', differences));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task No_route_shows_a_topic_whose_leader_is_dead() => KafkaScenario.RunAsync(
         KafkaScenario.Smallest with { Nodes = 2, Settings = ["Placement:AutoRebalance=false"] },
         async s =>

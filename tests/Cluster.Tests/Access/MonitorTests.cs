@@ -29,7 +29,7 @@ public sealed class MonitorTests
         await AssertStatusAsync(403, cluster.A, Paths, Basic(User));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Scrapes_go_on_without_the_metadata_leader_and_the_storage() => TestCluster.RunAsync(new(), async cluster =>
     {
         await AddUserAsync(cluster);
@@ -46,7 +46,7 @@ public sealed class MonitorTests
         (await GetAsync(follower, "metrics", Basic(User, "wrong"))).AssertProblem(ApiErrorCode.Unavailable);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Scrapes_work_at_a_secondary_and_at_a_superseded_primary() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;

@@ -10,7 +10,7 @@ namespace Baton.Cluster.Tests.Access;
 /// <summary>Which changes of a password end the sessions of its user.</summary>
 public sealed class PasswordChangeTests
 {
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("users rotate app --immediately")]
     [InlineData("users rotate app;users rotate app --finish")]
     [InlineData("users remove app --yes")]

@@ -1,7 +1,6 @@
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using Baton.Cluster.Tests.Harness.Clients;
 using Baton.Cluster.Tests.Harness.Clusters;
 using Baton.Cluster.Tests.Harness.Interception;
@@ -9,7 +8,6 @@ using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Cluster.Tests.Kafka;
 using Baton.Core.Access;
 using Baton.Core.Metadata;
-using Baton.Core.Runtime.Json;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using static Baton.Core.Access.ScramMechanism;
@@ -43,7 +41,7 @@ public sealed class ReplacedPasswordTests
             Assert.Equal(expected, await LoginsAsync(s.Cluster, s.Cluster.A, "new"));
         });
 
-    [Theory, MemberData(nameof(Changes))]
+    [Theory, Tier(Tier.Nightly), MemberData(nameof(Changes))]
     public Task A_password_that_Kafka_set_outlives_a_change_of_the_other_mechanism(ScramMechanism mechanism, string change) =>
         KafkaScenario.RunAsync(async s =>
         {
@@ -70,7 +68,7 @@ public sealed class ReplacedPasswordTests
         Assert.Equal("Sha512 PLAIN Basic", await LoginsAsync(s.Cluster, s.Cluster.A, result.Printed.Trim().Split(' ')[^1]));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("")]
     [InlineData("--finish")]
     [InlineData("--cancel")]
@@ -98,7 +96,7 @@ public sealed class ReplacedPasswordTests
         Assert.Equal("Sha256 PLAIN Basic", await LoginsAsync(s.Cluster, s.Cluster.A, "stored"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_replacement_ends_no_session_of_the_twin() => KafkaScenario.RunAsync(async s =>
     {
         var first = await GenerateAsync(s.Cluster, "add");
@@ -111,9 +109,9 @@ public sealed class ReplacedPasswordTests
     });
 
     [Theory]
-    [InlineData("Kafka deletes")]
+    [ExtraData("Kafka deletes")]
     [InlineData("HTTP deletes")]
-    [InlineData("HTTP sets")]
+    [ExtraData("HTTP sets")]
     public Task A_change_whose_response_is_lost_succeeds(string change) => KafkaScenario.RunAsync(async s =>
     {
         var first = await GenerateAsync(s.Cluster, "add");
@@ -125,7 +123,7 @@ public sealed class ReplacedPasswordTests
         Assert.Equal("", await LoginsAsync(s.Cluster, s.Cluster.A, first));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_revokes_the_twin_too_and_tells_twins_apart_after_a_promotion() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;

@@ -56,7 +56,7 @@ public sealed class TimelineAuthorTests
             }
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_kafka_client_is_named_by_its_login_whatever_its_client_id_says() => KafkaScenario.RunAsync(TakesAnyone, async s =>
     {
         await s.AddUserAsync("o'neil", OnCluster("o'neil", AclOperation.Alter));
@@ -75,7 +75,7 @@ public sealed class TimelineAuthorTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_names_the_author_of_each_kind_of_change() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         (string Command, string Summary)[] changes =

@@ -34,7 +34,7 @@ public sealed class TokenLoginTests
     private static readonly ProduceRequest Produce = new(
         null, -1, 30_000, [new("t", [new(0, Batches.Write([new(-1, "k", "v")], VirtualClock.Start, null, 0, isTransactional: false))])]);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_token_has_the_acls_of_its_object_id_and_roles_and_of_no_user() => RunAsync([], async (s, issuer) =>
     {
         await s.AddUserAsync("named", OnTopic("named", Write, "t"), OnTopic("*", All, "t"), OnTopic("role:writer", Write, "t"));
@@ -54,7 +54,7 @@ public sealed class TokenLoginTests
         Assert.Equal([Denied], await ProduceAsync(s, issuer.Token("app")));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_acl_of_Kafkas_api_applies_to_an_open_connection() => RunAsync([], async (s, issuer) =>
     {
         using var admin = await LogInAsync(s, issuer.AdminToken());
@@ -66,7 +66,7 @@ public sealed class TokenLoginTests
         Assert.Empty(await client.ErrorsAsync(Produce));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_user_that_had_a_tokens_name_before_keeps_its_acls_to_itself() => RunAsync([], async (s, issuer) =>
     {
         var changed = s.Gateway.Services.GetRequiredService<UserCache>().Changed;
@@ -76,7 +76,7 @@ public sealed class TokenLoginTests
         Assert.Equal([Denied], await ProduceAsync(s, issuer.Token("app")));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_session_ends_with_its_token_and_is_renewed_by_the_same_token_or_after_its_end_by_a_new_one() =>
         RunAsync([], async (s, issuer) =>
         {
@@ -94,7 +94,7 @@ public sealed class TokenLoginTests
             Assert.Empty(await s.Http.ReadAsync("t-0"));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Produces_in_flight_at_the_expiry_and_behind_the_re_authentication_are_written_in_order() =>
         RunAsync([], async (s, issuer) =>
         {
@@ -156,7 +156,7 @@ public sealed class TokenLoginTests
             (await GetAsync(s, issuer.Token("app", -1), "metadata/topics")).AssertProblem(ApiErrorCode.Unauthorized);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_token_reads_metrics_and_lag_with_Describe_on_the_cluster() => RunAsync([], async (s, issuer) =>
     {
         await s.ChangeUsersAsync(new CreateAcls([OnCluster("role:monitor", Describe)]));

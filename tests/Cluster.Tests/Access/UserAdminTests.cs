@@ -20,7 +20,7 @@ public sealed class UserAdminTests
     private static readonly AclCreation Good = new(2, "t", Literal, "User:a", "*", 3, 3);
     private static readonly AclFilter All = new(Any, null, Any, null, null, Any, Any);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cluster_without_acls_gives_MirrorMaker_an_empty_list_and_takes_one() => RunAsync(async s =>
     {
         var commands = Tap.Watch(s.Node, "POST /metadata/commands");
@@ -87,7 +87,7 @@ public sealed class UserAdminTests
         Assert.Empty(await DescribeAsync(s, All));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task More_acls_than_one_command_takes_are_created_and_deleted() => RunAsync(async s =>
     {
         var many = Enumerable.Range(0, MetadataLimits.MaxAclsPerCommand + 1).Select(i => Good with { Name = $"t{i}" }).ToList();

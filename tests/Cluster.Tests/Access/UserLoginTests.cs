@@ -50,7 +50,7 @@ public sealed class UserLoginTests
         Assert.Equal(KafkaError.SaslAuthenticationFailed, Assert.Single(responses.Distinct()).Error);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_authorization_id_may_be_the_user() => RunAsync(async s =>
     {
         using KafkaConnection plain = await ConnectAsync(s), scram = await ConnectAsync(s);
@@ -74,7 +74,7 @@ public sealed class UserLoginTests
         Assert.Equal([Denied], await client.ErrorsAsync(Describe));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_new_user_is_known_at_once_and_a_request_right_behind_its_login_has_its_rights() => RunAsync(async s =>
     {
         await s.StallUserPollsAsync();
@@ -91,7 +91,7 @@ public sealed class UserLoginTests
         Assert.Equal($"s={Verifiers[0].Salt}", (await ChallengeAsync(s, s.Gateway, "scram")).Salt);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_unknown_name_gets_a_challenge_like_a_users_and_the_same_one_at_every_gateway() =>
         KafkaScenario.RunAsync(KafkaScenario.Smallest with { Gateways = 2 }, async s =>
         {
@@ -105,7 +105,7 @@ public sealed class UserLoginTests
             Assert.Equal(unknown, await ChallengeAsync(s, s.Cluster.A.Gateways[1], "unknown"));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Finishing_a_rotation_closes_only_the_connections_of_the_previous_password() => RunAsync(async s =>
     {
         var rotated = Verifiers.Select(v => v.RotatedTo("next"u8)).ToList();

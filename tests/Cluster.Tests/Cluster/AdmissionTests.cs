@@ -39,7 +39,7 @@ public sealed class AdmissionTests
             }
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_node_joins_as_soon_as_it_can_be_reached() => RunAsync(nodes: 1, [], async (cluster, node) =>
     {
         var statuses = WatchJoins(node);
@@ -58,7 +58,7 @@ public sealed class AdmissionTests
         Assert.Equal(200, statuses[^1]);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task While_the_first_process_lives_each_second_one_is_refused_and_the_timeline_names_both() =>
         RunAsync(nodes: 1, [NoFailover], async (cluster, node) =>
         {
@@ -107,7 +107,7 @@ public sealed class AdmissionTests
             await cluster.UntilAsync("the twin leads", () => twin.Leads("ch"));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_successor_of_a_killed_process_joins_at_its_first_attempt_at_the_same_address_or_another() =>
         RunAsync(nodes: 1, [NoFailover], async (cluster, node) =>
         {

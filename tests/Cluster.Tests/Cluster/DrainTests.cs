@@ -21,7 +21,7 @@ public sealed class DrainTests
     private static readonly TimeSpan AWhile = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan ForGood = TimeSpan.FromHours(1);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task With_nobody_to_take_over_it_says_so_once_and_waits_for_nothing() => RunAsync(nodes: 1, [WaitsLong], async (cluster, node) =>
     {
         var (leaves, state) = (Tap.Watch(cluster.A.ControlPlane, node.LeaveRoute()), await cluster.A.StateAsync());
@@ -90,7 +90,7 @@ public sealed class DrainTests
         });
 
     [Theory]
-    [InlineData(2)]
+    [ExtraData(2)]
     [InlineData(3)]
     public Task A_channel_that_its_successor_has_closed_for_damage_reopens_once_the_record_is_saved(int nodes) =>
         RunAsync(nodes, [], async (cluster, node) =>
@@ -137,7 +137,7 @@ public sealed class DrainTests
         Assert.True((await cluster.A.StateAsync()).Nodes[node.Host].Left);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Readers_that_wait_go_on_waiting_while_it_serves_and_get_what_comes() =>
         RunAsync(nodes: 2, [NoFailover, "Node:DrainTimeoutMs=3000"], async (cluster, node) =>
         {
@@ -164,7 +164,7 @@ public sealed class DrainTests
                 node.GetAsync<ReadResponse>($"channels/ch/messages?from={from}&waitMs=60000");
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_unanswered_beat_is_said_again() => RunAsync(nodes: 1, [WaitsLong], async (cluster, node) =>
     {
         var answered = Tap.Watch(cluster.A.ControlPlane, node.LeaveRoute());
@@ -180,7 +180,7 @@ public sealed class DrainTests
     });
 
     [Theory]
-    [InlineData(true)]
+    [ExtraData(true)]
     [InlineData(false)]
     public Task Without_a_taker_or_without_any_answer_it_ends_when_its_time_is_over(bool isAnswered) =>
         RunAsync(nodes: 2, [NoFailover, "Node:DrainTimeoutMs=2000"], async (cluster, node) =>
@@ -194,7 +194,7 @@ public sealed class DrainTests
         });
 
     [Theory]
-    [InlineData(true)]
+    [ExtraData(true)]
     [InlineData(false)]
     public Task A_node_that_leads_nothing_says_so_once_answered_or_not(bool isAnswered) =>
         RunAsync(nodes: 2, [WaitsLong], async (cluster, leader) =>
@@ -207,7 +207,7 @@ public sealed class DrainTests
             Assert.Single(leaves.Requests);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_node_that_has_not_joined_has_nothing_to_leave() => RunAsync(nodes: 1, [WaitsLong], async (cluster, node) =>
     {
         var joins = Tap.Reject(cluster.A.ControlPlane, node.JoinRoute(), 503);

@@ -23,7 +23,7 @@ public sealed class MembershipTests
 
     private static readonly TimeSpan LongerThanThat = TimeSpan.FromSeconds(5);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Told_to_join_again_and_unable_to_it_ends_with_3() => RunAsync(nodes: 2, [LostSoon], async (cluster, node) =>
     {
         var exit = ExitCodeAsync(node);
@@ -71,7 +71,7 @@ public sealed class MembershipTests
         Assert.Equal((5, true), (joins.Count, process.IsAlive));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_node_that_never_owned_anything_waits_however_long_it_takes() =>
         TestCluster.RunAsync(new() { Nodes = 2, Gateways = 1, Settings = [LostSoon] }, async cluster =>
         {
@@ -100,7 +100,7 @@ public sealed class MembershipTests
         Assert.True(process.IsAlive);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_drained_node_ends_with_4() => RunAsync(nodes: 2, [], async (cluster, node) =>
     {
         var (exit, joins) = (ExitCodeAsync(node), Tap.Watch(cluster.A.ControlPlane, node.JoinRoute()));
@@ -113,7 +113,7 @@ public sealed class MembershipTests
         Assert.Equal(["before"], await cluster.A.Gateways[0].TextsAsync("ch"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Removed_before_its_successor_has_opened_the_channels_it_serves_until_then() =>
         RunAsync(nodes: 2, [NoFailover, "Node:DrainTimeoutMs=90000"], async (cluster, node) =>
         {
@@ -169,7 +169,7 @@ public sealed class MembershipTests
         Assert.Equal((true, 0), (process.IsAlive, node.Service<Membership>().ExitCode));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Each_join_of_a_process_names_the_same_instance_and_each_process_another() => RunAsync(nodes: 2, [], async (cluster, node) =>
     {
         var first = (await cluster.A.StateAsync()).Nodes[node.Host].Instance;

@@ -10,7 +10,7 @@ public sealed class OperatorCommandTests
 {
     private const string Channel = "a-ch0";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Status_shows_nodes_and_channels_and_ends_with_zero_once_all_copies_are_in_sync() => RunAsync(async (cluster, _) =>
     {
         var lines = (await cluster.ExpectAsync("status")).Split('\n');
@@ -21,7 +21,7 @@ public sealed class OperatorCommandTests
         Assert.Equal("a", json.GetProperty("topology").GetProperty("clusterId").GetString());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task In_a_pause_a_failover_moves_what_a_node_leads_and_a_move_brings_it_back() => RunAsync(async (cluster, a) =>
     {
         var leader = await a.LeaderAsync(Channel);
@@ -38,7 +38,7 @@ public sealed class OperatorCommandTests
         await cluster.ExpectAsync("resume");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_drained_node_leads_nothing_and_stays_until_that_is_undone() => RunAsync(async (cluster, a) =>
     {
         var node = (await a.LeaderAsync(Channel)).Host;

@@ -17,7 +17,7 @@ public sealed class AttachTests
 
     private TestCluster _cluster = null!;
 
-    [Theory, Tier(Tier.Gate)]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("attach b", "all")]
     [InlineData("attach b --include orders.* --include pay? --exclude *-changelog", "orders.*, pay? except *-changelog")]
     [InlineData("attach b --exclude tmp*", "all except tmp*")]
@@ -68,7 +68,7 @@ public sealed class AttachTests
         await AssertRefusedAsync("attach b", "baton attach a --cluster b");
     });
 
-    [Theory, Tier(Tier.Gate)]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("detach b")]
     [InlineData("detach b --read-only")]
     public Task A_detached_secondary_is_read_only_and_making_it_writable_warns_of_clients(string command) =>
@@ -101,7 +101,7 @@ public sealed class AttachTests
         async Task<IReadOnlyList<CdcTaskView>> TasksAsync() => (await _cluster.A.Client.GetAsync<CdcTasksView>("api/cdc-tasks")).Tasks;
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Rpo_changes_only_the_bound() => RunAsync(async () =>
     {
         await SucceedAsync("attach b");
@@ -115,7 +115,7 @@ public sealed class AttachTests
         }
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task Rpo_off_asks_nothing_needs_no_secondary_and_warns_that_the_secondary_has_missed_it() => RunAsync(async () =>
     {
         await SucceedAsync("attach b");

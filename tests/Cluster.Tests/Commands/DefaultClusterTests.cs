@@ -10,7 +10,7 @@ public sealed class DefaultClusterTests
 {
     private const string OnA = "so this command runs with --cluster a.";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Changes_run_on_the_primary_and_say_so_on_standard_error() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;
@@ -82,7 +82,7 @@ public sealed class DefaultClusterTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_primary_that_has_detached_the_default_unheard_is_not_changed() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;
@@ -95,7 +95,7 @@ public sealed class DefaultClusterTests
         Assert.Empty(await pair.Primary.TopicsAsync());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_read_only_copy_changes_nothing_on_its_former_primary() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         await pair.Cluster.ExpectAsync("detach b --read-only --yes -c a");
@@ -106,7 +106,7 @@ public sealed class DefaultClusterTests
         Assert.Empty(await pair.Primary.TopicsAsync());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_superseded_default_sends_changes_to_its_successor() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         await pair.Cluster.ExpectAsync("clusters --use a");
@@ -116,7 +116,7 @@ public sealed class DefaultClusterTests
         await pair.Cluster.ExpectEventuallyAsync("attach a --yes", 0, "a follows b.");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_that_the_secondary_has_for_itself_is_changed_there() => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         await cluster.ExpectAsync("topics create own -c a");
@@ -128,7 +128,7 @@ public sealed class DefaultClusterTests
         Assert.Single(await cluster.A.Client.TopicsAsync());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_primary_is_asked_for_its_role_once_and_only_as_the_default_of_several() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;

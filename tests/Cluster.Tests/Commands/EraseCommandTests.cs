@@ -18,7 +18,7 @@ public sealed class EraseCommandTests
     private static readonly ClusterPlan Plan = new() { Nodes = 1, Gateways = 1 };
 
     [Theory]
-    [InlineData("a")]
+    [ExtraData("a")]
     [InlineData("b")]
     public Task It_ends_the_window_on_both_clusters_after_a_confirmation(string asked) => Pair.RunAsync(Pair.Plan, async pair =>
     {

@@ -10,12 +10,12 @@ public sealed class ExpiryPreviewTests
     [Theory]
     [InlineData("retention.ms=30s --dry-run", null, 0, ByAge, false)]
     [InlineData("retention.ms=30s", "y\n", 1, ByAge, false)]
-    [InlineData("retention.ms=30s", "Orders\n", 0, ByAge, true)]
-    [InlineData("retention.ms=30s --yes", "", 0, ByAge, true)]
-    [InlineData("retention.ms=30s", null, 0, ByAge, true)]
+    [ExtraData("retention.ms=30s", "Orders\n", 0, ByAge, true)]
+    [ExtraData("retention.ms=30s --yes", "", 0, ByAge, true)]
+    [ExtraData("retention.ms=30s", null, 0, ByAge, true)]
     [InlineData("retention.bytes=1", "", 1, "1 B per partition expires about 4 of 4 records", false)]
-    [InlineData("cleanup.policy=compact", "", 1, "compaction keeps only the last", false)]
-    [InlineData("retention.ms=1h", "", 0, "Altered topic Orders.", true)]
+    [ExtraData("cleanup.policy=compact", "", 1, "compaction keeps only the last", false)]
+    [ExtraData("retention.ms=1h", "", 0, "Altered topic Orders.", true)]
     [InlineData("retention.ms=1h --partitions 1 --dry-run", null, 1, "--partitions is 1", false)]
     public Task The_loss_is_shown_and_only_a_terminal_is_asked(string change, string? typed, int exitCode, string shown, bool isAltered) =>
         KafkaScenario.RunAsync(async s =>

@@ -13,7 +13,7 @@ public sealed class GroupAsOfTests
 {
     private const string Topic = "Orders", Group = "Billing", Reads = "POST /metadata/past-offsets";
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("groups reset Billing --to-latest --yes", " Orders-1=0 ()")]
     [InlineData("groups delete Billing --yes", "")]
     [InlineData("groups delete-offsets Billing --topic Orders --yes", "")]
@@ -29,7 +29,7 @@ public sealed class GroupAsOfTests
         Assert.Equal($"Orders-0=4 (at 4){later}", await OffsetsAsync(cluster));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_transactions_offset_counts_from_its_commit() => RunAsync(async (cluster, _) =>
     {
         var id = (await Producer.InitAsync(new KafkaClient(cluster, "copier", new()), "copier")).Item2;
@@ -116,7 +116,7 @@ public sealed class GroupAsOfTests
             Assert.NotEqual(0, unfinished);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Each_survivor_of_a_promotion_has_its_own_history() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;

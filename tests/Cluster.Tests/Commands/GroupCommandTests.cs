@@ -16,7 +16,7 @@ public sealed class GroupCommandTests
 
     [Theory]
     [InlineData(false, "classic")]
-    [InlineData(true, "consumer")]
+    [ExtraData(true, "consumer")]
     public Task A_group_shows_its_kafka_names_offsets_and_partitions_and_is_not_changed_while_it_has_a_member(
         bool usesConsumerProtocol, string protocol) => RunAsync(async cluster =>
     {
@@ -48,7 +48,7 @@ public sealed class GroupCommandTests
     });
 
     [Theory]
-    [InlineData(false, "PreparingRebalance")]
+    [ExtraData(false, "PreparingRebalance")]
     [InlineData(true, "Reconciling")]
     public Task A_rebalance_that_waits_for_a_member_is_shown(bool usesConsumerProtocol, string state) => RunAsync(async cluster =>
     {
@@ -76,7 +76,7 @@ public sealed class GroupCommandTests
         (await cluster.Operator.RunAsync("groups")).Row("Billing CompletingRebalance 1 ");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_state_that_no_coordinator_has_given_is_marked_as_stored() => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         await cluster.Operator.InsistAsync("topics create Orders -c a");
@@ -110,7 +110,7 @@ public sealed class GroupCommandTests
         (await cluster.Operator.RunAsync("groups Billing")).Row("Orders 0 7 10 3 ");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_consumer_continues_from_the_reset_offset_and_the_timeline_says_who_reset_it() => RunAsync(async cluster =>
     {
         await CommitAsync(cluster, 9);
@@ -163,7 +163,7 @@ public sealed class GroupCommandTests
         Assert.Equal(4, await OffsetAsync(cluster));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_preview_counts_and_shows_the_messages_that_a_reset_skips() => RunAsync(async cluster =>
     {
         await CommitAsync(cluster, 2);
@@ -179,7 +179,7 @@ public sealed class GroupCommandTests
         Assert.Equal(3, (int?)JsonNode.Parse(json)!["offsets"]![0]!["maxSkipped"]);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Deleted_and_aborted_records_and_markers_are_not_counted_as_skipped() => RunAsync(async cluster =>
     {
         await CommitAsync(cluster, 2);
@@ -208,7 +208,7 @@ public sealed class GroupCommandTests
         Assert.Equal(7, await OffsetAsync(cluster));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_group_that_was_given_the_start_of_an_added_partition_skips_from_there() => RunAsync(async cluster =>
     {
         await CommitAsync(cluster, 10);
@@ -258,7 +258,7 @@ public sealed class GroupCommandTests
     });
 
     [Theory]
-    [InlineData("classic", "has 1 active member", 4)]
+    [ExtraData("classic", "has 1 active member", 4)]
     [InlineData("consumer", "has 1 active member", 4)]
     [InlineData("commit", "in Orders-0 has changed from 4 to 6", 6)]
     public Task What_a_client_does_after_the_preview_wins(string act, string refusal, long offset) => RunAsync(async cluster =>
@@ -286,7 +286,7 @@ public sealed class GroupCommandTests
         };
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_member_that_is_still_joining_keeps_its_group_from_being_reset_or_deleted() => RunAsync(async cluster =>
     {
         await CommitAsync(cluster, 4);

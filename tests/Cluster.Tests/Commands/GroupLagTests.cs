@@ -13,7 +13,7 @@ public sealed class GroupLagTests
     private const string Topic = "Orders", Group = "Billing";
     private const long Latest = -1, Earliest = -2;
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task A_group_counts_from_where_it_began_also_when_scaled_to_zero(bool isModern) => RunAsync(new(), async cluster =>
@@ -35,7 +35,7 @@ public sealed class GroupLagTests
     });
 
     [Theory]
-    [InlineData(Latest, "Orders 0")]
+    [ExtraData(Latest, "Orders 0")]
     [InlineData(Earliest, "Orders 3")]
     public Task A_manual_assigner_shows_from_its_first_commit(long reset, string lag) => RunAsync(KafkaScenario.Smallest, async cluster =>
     {
@@ -47,7 +47,7 @@ public sealed class GroupLagTests
         Assert.Equal(lag, await LagAsync(cluster));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_stuck_group_is_not_hidden_by_another_with_the_same_client_id() => RunAsync(KafkaScenario.Smallest, async cluster =>
     {
         await MemberOf(cluster, isModern: true).JoinAsync();
@@ -61,7 +61,7 @@ public sealed class GroupLagTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_late_report_of_a_start_replaces_no_commit() => RunAsync(KafkaScenario.Smallest, async cluster =>
     {
         await LookUpAsync(cluster, Group);
@@ -72,7 +72,7 @@ public sealed class GroupLagTests
         Assert.Equal("Orders 2", await LagAsync(cluster));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_start_survives_a_failover_and_a_promotion() => RunAsync(Pair.Plan with { Nodes = 2 }, async cluster =>
     {
         await cluster.Pair.AttachAsync();
@@ -95,7 +95,7 @@ public sealed class GroupLagTests
     });
 
     [Theory]
-    [InlineData(false)]
+    [ExtraData(false)]
     [InlineData(true)]
     public Task A_topic_that_was_left_is_no_lag_and_its_offsets_can_be_deleted(bool isModern) => RunAsync(new(), async cluster =>
     {
@@ -114,8 +114,8 @@ public sealed class GroupLagTests
     });
 
     [Theory]
-    [InlineData("classic")]
-    [InlineData("consumer")]
+    [ExtraData("classic")]
+    [ExtraData("consumer")]
     [InlineData("manual")]
     public Task Only_the_offsets_of_a_topic_that_was_left_expire(string kind) =>
         RunAsync(KafkaScenario.Smallest with { Settings = ["Metadata:OffsetsRetentionMinutes=1"] }, async cluster =>

@@ -56,7 +56,7 @@ public sealed class MessageCommandTests
         Assert.Equal("7 100001 AAABhqH/", $"{json["keySchemaId"]} {json["valueSchemaId"]} {json["value"]}");
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(0, 1_100)]
     [InlineData(20, 1)]
     public Task Full_batches_stay_within_the_gateways_limits(int headers, int valueBytes) => KafkaScenario.RunAsync(async s =>
@@ -84,7 +84,7 @@ public sealed class MessageCommandTests
         Assert.Contains("in the header 'schemaId'", (string)JsonNode.Parse(rows[^1])!["valueDecodeError"]!, StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Input_lines_arrive_once_and_in_order_although_a_response_is_lost() => KafkaScenario.RunAsync(async s =>
     {
         string[] lines = [.. Enumerable.Range(0, 2_500).Select(number => $"line {number}")];
@@ -100,7 +100,7 @@ public sealed class MessageCommandTests
     });
 
     [Theory]
-    [InlineData("topics produce t", "E9800A000D410D0A0AFF", "E980,000D41,,FF")]
+    [ExtraData("topics produce t", "E9800A000D410D0A0AFF", "E980,000D41,,FF")]
     [InlineData("topics produce t --keep-cr", "EFBBBF410D0A", "EFBBBF410D")]
     [InlineData("topics produce t --raw", "FFFE41000D000A00", "FFFE41000D00,00")]
     [InlineData("topics produce t", "EFBBBFC3A90D0A42", "C3A9,42")]
@@ -132,7 +132,7 @@ public sealed class MessageCommandTests
         Assert.Matches(@"^.*stopped.*offset 3002 .*partition 0\b.*--from earliest.*$", stopped.Error);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Following_misses_nothing_through_a_failover_and_new_partitions_and_ends_with_the_topic() =>
         TestCluster.RunAsync(new() { Nodes = 2, Gateways = 2 }, async cluster =>
         {

@@ -17,7 +17,7 @@ public sealed class OffsetGapTests
 {
     private const string Messages = "topics/t/partitions/0/messages";
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task The_gap_of_a_promotion_does_not_count(bool isLossless) => Pair.RunAsync(Pair.Plan, async pair =>
@@ -39,7 +39,7 @@ public sealed class OffsetGapTests
         await AssertCountsAsync(cluster, cluster.B, 12);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Void_records_and_adjacent_gaps_do_not_count() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;
@@ -57,7 +57,7 @@ public sealed class OffsetGapTests
         await AssertCountsAsync(cluster, cluster.A, 5);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_gap_before_the_start_does_not_count_but_deleted_messages_do() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;
@@ -101,7 +101,7 @@ public sealed class OffsetGapTests
         Assert.Equal((offsets[^1] + 3, null), await ShiftAsync(s.Cluster, s.Cluster.A, offsets[^1], 2));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_shift_in_a_huge_log_reads_only_so_much_and_says_so() => KafkaScenario.RunAsync(async s =>
     {
         const long From = 5_000_000;
@@ -140,7 +140,7 @@ public sealed class OffsetGapTests
         Assert.Equal((2, null), await ShiftAsync(s.Cluster, s.Cluster.A, 1, 1));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_leader_reports_the_lag_of_a_replica_without_the_gap() => Pair.RunAsync(Pair.Plan with { Nodes = 2 }, async pair =>
     {
         var (cluster, disk) = (pair.Cluster, new TaskCompletionSource());

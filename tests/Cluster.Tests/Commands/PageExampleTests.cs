@@ -14,7 +14,7 @@ public sealed class PageExampleTests
     private static readonly string ControlPlane =
         File.ReadAllText(Path.Combine(DocsPage.Root, "docs/reference/http-api.md")).Split("## The control plane")[1];
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_force_update_promotes_the_secondary() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var request = LinesOf(ControlPlane, "http");

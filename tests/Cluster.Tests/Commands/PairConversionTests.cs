@@ -46,7 +46,7 @@ public sealed class PairConversionTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Attach_converts_it_after_a_confirmation() => RunAsync(async (cluster, a, b) =>
     {
         await cluster.ExpectAsync("attach b -c a", 1, "copied anew");
@@ -93,7 +93,7 @@ public sealed class PairConversionTests
         await AssertMirroredAsync(cluster, a, b, "one two");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Attach_detaches_nothing_while_the_other_cluster_is_too_old() => RunAsync(async (cluster, a, _) =>
     {
         Tap.Rewrite<TopologyView>(cluster.B.ControlPlane, "GET /api/topology", (_, view) => view with { ProgramVersion = "0.9.0" });

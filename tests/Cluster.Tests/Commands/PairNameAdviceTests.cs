@@ -13,7 +13,7 @@ public sealed class PairNameAdviceTests
 
     private static readonly ClusterPlan Named = Pair.Plan with { HasPairName = true };
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Promote_prints_how_to_take_the_name_before_its_result_also_under_RPO_0() => Pair.RunAsync(Named, async pair =>
     {
         await pair.Cluster.ExpectAsync("rpo 0 --yes -c a");
@@ -25,7 +25,7 @@ public sealed class PairNameAdviceTests
             + @"[^\n]*\s+b accepts writes\..*Point other writers at b\.\s*$", output);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Promote_prints_the_step_if_no_gateway_can_tell_whether_there_is_a_name() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         pair.Cluster.A.KillForNow();
@@ -36,7 +36,7 @@ public sealed class PairNameAdviceTests
         Assert.Matches($"(?s)the pair's name, if there is one.*{Disable}", output);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_pair_without_a_name_hears_of_none() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         Assert.DoesNotContain("pair's name", await pair.Cluster.ExpectAsync(Promote), StringComparison.Ordinal);
@@ -56,7 +56,7 @@ public sealed class PairNameAdviceTests
         await cluster.EventuallyAsync("a fails it", async () => await ProbeAsync(cluster.A) == 503);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Clients_of_a_read_only_copy_need_a_restart_only_when_it_becomes_writable() => Pair.RunAsync(Named, async pair =>
     {
         var frozen = await pair.Cluster.ExpectAsync("detach b --yes -c a", 0, "`baton detach --cluster b` then allows writes");

@@ -17,7 +17,7 @@ public sealed class PartitionArgumentTests
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [ExtraData(true)]
     public Task A_name_means_the_topic_that_has_it_now(bool isOlder) => TestCluster.RunAsync(Plan, async cluster =>
     {
         await RestoreClicksAsync(cluster);
@@ -37,7 +37,7 @@ public sealed class PartitionArgumentTests
         Assert.Equal("clicks-0 clicks-old 0", $"{replica["channel"]} {replica["topic"]} {replica["partition"]}");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_drill_writes_to_the_restored_topic_and_not_to_the_one_with_its_old_name() => TestCluster.RunAsync(Plan, async cluster =>
     {
         await RestoreClicksAsync(cluster);

@@ -12,7 +12,7 @@ public sealed class PrimaryProbeTests
 
     private static readonly TimeSpan ForGood = TimeSpan.FromHours(1);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_primary_that_is_slow_to_start_is_waited_for_and_is_not_gone() => RunAsync(async cluster =>
     {
         cluster.A.ControlPlane.Pause(TimeSpan.FromSeconds(8));
@@ -34,7 +34,7 @@ public sealed class PrimaryProbeTests
         Assert.InRange(requests, 2, int.MaxValue);
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_primary_that_stays_silent_is_gone_after_the_timeout() => RunAsync(async cluster =>
     {
         cluster.A.Pause(ForGood);
@@ -45,7 +45,7 @@ public sealed class PrimaryProbeTests
         Assert.Contains("did not respond within 1 s", run.Output, StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_refused_connection_is_not_waited_for() => RunAsync(async cluster =>
     {
         cluster.A.Lose(ForGood, isSilent: false);

@@ -11,7 +11,7 @@ namespace Baton.Cluster.Tests.Commands;
 /// <summary>What <c>promote</c> sends, and that it prints the report before the promotion and after it.</summary>
 public sealed class PromoteCommandTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Each_flag_sends_its_mode_and_json_has_all_partitions() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;
@@ -34,7 +34,7 @@ public sealed class PromoteCommandTests
         Assert.Matches(@"(?s)Mode: keep all that arrived\. .*b accepts writes\..*Data loss: ", run.Printed);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("off")]
     [InlineData("0")]
     public Task A_first_promotion_fits_a_screen_has_one_table_and_advises_no_epoch(string rpo) => TestCluster.RunAsync(

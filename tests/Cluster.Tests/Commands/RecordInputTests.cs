@@ -14,7 +14,7 @@ public sealed class RecordInputTests
 {
     private const string Good = """{"partition":1,"value":"YQ=="}""";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task What_tail_prints_is_produced_as_it_was_in_any_encoding() => RunAsync(async (s, cluster) =>
     {
         NewMessage[] messages =
@@ -41,7 +41,7 @@ public sealed class RecordInputTests
         Assert.Equal([.. once, .. once], await ReadAsync(s, "t", 1));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Each_partition_gets_its_records_once_and_in_order_although_a_response_is_lost() => RunAsync(async (s, cluster) =>
     {
         var numbers = Enumerable.Range(0, 5_000).ToList();
@@ -89,7 +89,7 @@ public sealed class RecordInputTests
         Assert.Empty(await ReadAsync(s, "t", 1));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_bad_line_in_a_long_input_says_which_lines_are_done() => RunAsync(async (s, cluster) =>
     {
         var large = $$"""{"partition":0,"value":"{{new string('A', 1024 * 1024)}}"}""";
@@ -102,7 +102,7 @@ public sealed class RecordInputTests
     });
 
     [Theory]
-    [InlineData("--json")]
+    [ExtraData("--json")]
     [InlineData("--json --lines -p 0")]
     public Task Batches_fit_a_topic_with_a_small_limit(string options) => RunAsync(async (_, cluster) =>
     {
@@ -147,7 +147,7 @@ public sealed class RecordInputTests
     [Theory]
     [InlineData("--lines")]
     [InlineData("--raw")]
-    [InlineData("argument")]
+    [ExtraData("argument")]
     public Task Values_can_still_be_produced_with_a_result_in_json(string option) => RunAsync(async (_, cluster) =>
     {
         cluster.Operator.Input = Encoding.UTF8.GetBytes(Good);

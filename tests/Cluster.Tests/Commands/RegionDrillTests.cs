@@ -28,7 +28,7 @@ public sealed class RegionDrillTests
 
     private Region B => Cluster.B;
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_healthy_pair_passes_from_either_cluster_and_only_dry_runs_and_probes_are_sent() => RunAsync(async () =>
     {
         var changes = new SortedSet<string>(StringComparer.Ordinal);
@@ -87,7 +87,7 @@ public sealed class RegionDrillTests
         await AssertFailsAsync("client secret");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_token_that_only_the_failback_would_use_fails_it_and_names_the_rotation() => RunAsync(async () =>
     {
         await ChangeReplicationSecretAsync(B, B.ControlPlane);
@@ -133,7 +133,7 @@ public sealed class RegionDrillTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task One_of_several_gateways_or_a_node_with_other_token_settings_fails_it() => RunAsync(
         async () =>
         {
@@ -151,7 +151,7 @@ public sealed class RegionDrillTests
         Pair.Plan with { Gateways = 2 });
 
     // That a secondary has no cut or is slow cannot be brought about reliably.
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_without_a_cut_fails_it_and_so_does_a_problem_that_only_the_primary_reports() => RunAsync(async () =>
     {
         var tap = Tap.Rewrite<UpdateReplicateConfigurationResponse>(B.ControlPlane, Update, (_, dryRun) => dryRun with
@@ -205,7 +205,7 @@ public sealed class RegionDrillTests
         Assert.Contains("both clusters listen for pair.test:9093", (await AssertPassesAsync()).Output, StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cluster_that_would_take_writes_after_a_rebuild_is_a_note() => RunAsync(async () =>
     {
         await RestartAsync(A.ControlPlane, ["Cluster:Paired=true"]);
@@ -245,7 +245,7 @@ public sealed class RegionDrillTests
         await AssertFailsAsync("witness reports");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_that_is_not_listed_is_reported_once_with_the_reason_of_the_primary() => RunAsync(async () =>
     {
         await _pair.SetWitnessAsync(TimeSpan.FromSeconds(10));

@@ -42,8 +42,8 @@ public sealed class RepairOperationTests
     });
 
     [Theory]
-    [InlineData("node", 1)]
-    [InlineData("node", 120)]
+    [ExtraData("node", 1)]
+    [ExtraData("node", 120)]
     [InlineData("control plane", 1)]
     [InlineData("control plane", 120)]
     public Task A_repair_outlasts_a_restart(string killed, int seconds) => TestCluster.RunAsync(Plan, async c =>
@@ -119,7 +119,7 @@ public sealed class RepairOperationTests
         Assert.DoesNotContain(await a.TimelineAsync(), e => e.Kind == TimelineKinds.Repair);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondarys_scan_is_not_applied_after_its_promotion() =>
         Pair.RunAsync(Pair.Plan with { Settings = LogDamage.Settings }, async pair =>
         {
@@ -148,7 +148,7 @@ public sealed class RepairOperationTests
         await c.ExpectAsync($"repair {Channel} --dry-run", 1, "The scan failed for 1 partition");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Status_advises_one_repair_for_several_partitions_whose_blobs_are_printed_whole() => TestCluster.RunAsync(Plan, async c =>
     {
         var a = c.A.Client;
@@ -164,7 +164,7 @@ public sealed class RepairOperationTests
         await c.ExpectAsync("repair --yes", 0, "3 channels of 3 repaired.");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_largest_clusters_reports_are_stored_and_the_first_of_two_writers_wins() => TestCluster.RunAsync(Plan, async c =>
     {
         var store = c.A.ControlPlane.Service<RepairStore>();

@@ -30,7 +30,7 @@ public sealed class RepairedTransactionTests
 
     private static readonly ClusterPlan PairPlan = Plan with { Regions = 2 };
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(1)]
     [InlineData(2)]
     public Task An_open_transaction_that_may_have_lost_records_is_aborted_everywhere(int replicas) => TestCluster.RunAsync(Plan, async c =>
@@ -83,7 +83,7 @@ public sealed class RepairedTransactionTests
     [Theory]
     [InlineData(true, false)]
     [InlineData(false, false)]
-    [InlineData(true, true)]
+    [ExtraData(true, true)]
     public Task A_transaction_whose_marker_is_lost_keeps_its_outcome(bool commits, bool restarts) => RunOnOneNodeAsync(async c =>
     {
         var producer = await BeginAsync(c, replicas: 1);
@@ -114,7 +114,7 @@ public sealed class RepairedTransactionTests
         await AssertReadAsync(c, "later", "");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_open_transaction_goes_on_if_a_snapshot_shows_that_the_loss_is_older() => RunOnOneNodeAsync(async c =>
     {
         var producer = await BeginAsync(c, replicas: 1);
@@ -132,7 +132,7 @@ public sealed class RepairedTransactionTests
         await AssertReadAsync(c, "first third", "other");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_open_transaction_goes_on_if_all_records_are_restored() =>
         TestCluster.RunAsync(Plan with { Settings = [.. Plan.Settings, .. LogDamage.Settings] }, async c =>
         {
@@ -165,7 +165,7 @@ public sealed class RepairedTransactionTests
         await AssertReadAsync(c, "", "");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_node_that_dies_between_the_abort_and_the_rewrite_needs_no_second_confirmation() => TestCluster.RunAsync(Plan, async c =>
     {
         var producer = await BeginAsync(c);
@@ -209,7 +209,7 @@ public sealed class RepairedTransactionTests
         await AssertReadAsync(c, "", "");
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("a")]
     [InlineData("b")]
     public Task Of_a_pair_only_the_primary_aborts_and_both_clusters_agree(string damaged) => Pair.RunAsync(PairPlan, async pair =>

@@ -8,7 +8,7 @@ namespace Baton.Cluster.Tests.Commands;
 /// <summary>What <c>rpo</c> refuses, and which states of the mirror it waits for.</summary>
 public sealed class RpoCommandTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task It_sets_no_bound_that_would_stop_writes() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         pair.Cluster.B.KillForNow();

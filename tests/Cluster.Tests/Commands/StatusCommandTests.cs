@@ -66,7 +66,7 @@ public sealed class StatusCommandTests
             Assert.Contains(seen, problem => problem.Cause.StartsWith("ch cannot be written or read", StringComparison.Ordinal));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task It_waits_for_a_new_replica_and_reports_one_that_stays_behind() =>
         TestCluster.RunAsync(Plan with { Nodes = 2 }, async cluster =>
         {

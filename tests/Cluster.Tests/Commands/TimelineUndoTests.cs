@@ -45,9 +45,9 @@ public sealed class TimelineUndoTests
 
     [Theory]
     [InlineData("max.compaction.lag.ms=20000", false)]
-    [InlineData("max.compaction.lag.ms=20000", true)]
-    [InlineData("file.delete.delay.ms=20000", false)]
-    [InlineData("file.delete.delay.ms=20000", true)]
+    [ExtraData("max.compaction.lag.ms=20000", true)]
+    [ExtraData("file.delete.delay.ms=20000", false)]
+    [ExtraData("file.delete.delay.ms=20000", true)]
     public Task The_commands_for_an_expired_table_bring_its_rows_back_in_either_order(string config, bool isReversed) =>
         KafkaScenario.RunAsync(async s =>
         {
@@ -78,7 +78,7 @@ public sealed class TimelineUndoTests
 
     [Theory]
     [InlineData("file.delete.delay.ms=1m")]
-    [InlineData("cleanup.policy=compact --config max.compaction.lag.ms=1h")]
+    [ExtraData("cleanup.policy=compact --config max.compaction.lag.ms=1h")]
     public Task A_script_may_shorten_a_window_that_keeps_nothing_and_a_terminal_is_asked(string config) => KafkaScenario.RunAsync(async s =>
     {
         await Orders.CreateAsync(s.Cluster);
@@ -90,7 +90,7 @@ public sealed class TimelineUndoTests
     });
 
     /// <summary>A second paste may be refused, but changes nothing.</summary>
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("topics alter orders --config max.message.bytes=9", "topics alter")]
     [InlineData("topics alter orders --replication-factor 1", "topics alter")]
     [InlineData("topics delete orders --yes", "topics restore")]
@@ -150,7 +150,7 @@ public sealed class TimelineUndoTests
 
     [Theory]
     [InlineData("My-App-by-key-repartition", 0)]
-    [InlineData("queue", 3)]
+    [ExtraData("queue", 3)]
     public Task Routine_purges_do_not_hide_a_wrong_deletion_by_the_same_client(string topic, int shown) => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync(topic);

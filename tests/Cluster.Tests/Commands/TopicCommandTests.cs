@@ -44,7 +44,7 @@ public sealed class TopicCommandTests
     });
 
     [Theory]
-    [InlineData("max.message.bytes=25000000", "is not applied in full", "--config max.message.bytes=6000000")]
+    [ExtraData("max.message.bytes=25000000", "is not applied in full", "--config max.message.bytes=6000000")]
     [InlineData("compression.type=zstd", "has no effect", "--delete-config compression.type")]
     public Task A_config_that_does_less_than_in_Kafka_is_named_when_set_and_by_doctor(string config, string reason, string fix) =>
         RunAsync(async (cluster, a) =>
@@ -89,7 +89,7 @@ public sealed class TopicCommandTests
         Assert.Matches("kept: .*more than 32 TiB", doctor.Output);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Sizes_take_one_call_for_a_thousand_partitions_and_are_added_up() => RunAsync(async (cluster, a) =>
     {
         await cluster.ExpectAsync("topics create orders --partitions 2");
@@ -184,7 +184,7 @@ public sealed class TopicCommandTests
         });
 
     [Theory]
-    [InlineData("Shop.Orders")]
+    [ExtraData("Shop.Orders")]
     [InlineData("k.orders")]
     public Task A_topic_is_known_by_its_kafka_name_and_offsets(string name) => RunAsync(async (cluster, a) =>
     {

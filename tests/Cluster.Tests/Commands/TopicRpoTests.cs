@@ -8,7 +8,7 @@ namespace Baton.Cluster.Tests.Commands;
 /// <summary>What <c>rpo --topic</c> waits for, and what it refuses.</summary>
 public sealed class TopicRpoTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_is_called_safe_only_when_the_secondary_has_its_history() => RunAsync(async (cluster, a, b) =>
     {
         var resume = await StallAsync(cluster.A, Records);
@@ -45,7 +45,7 @@ public sealed class TopicRpoTests
         Assert.Equal(["pay*"], (await a.MirrorAsync()).SyncTopics!.Patterns);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_that_is_chosen_before_the_first_attach_is_copied_whole() => ShortenedAsync(async (cluster, b) =>
     {
         Assert.Equal(("old", ""), (await b.TextsAsync("pay-0"), await b.TextsAsync("logs-0")));

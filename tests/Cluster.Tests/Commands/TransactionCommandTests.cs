@@ -19,7 +19,7 @@ public sealed class TransactionCommandTests
 
     private static readonly TimeSpan Overdue = TimeSpan.FromSeconds(65);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_blocking_transaction_is_shown_everywhere_and_the_printed_command_fences_its_producer() => RunAsync(async s =>
     {
         var producer = await BeginAsync(s.Cluster, Job);
@@ -66,7 +66,7 @@ public sealed class TransactionCommandTests
         await s.Cluster.ExpectAsync("status", 1, Job);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task Long_checkpoints_raise_no_alarm_under_any_leader_unless_a_committed_message_waits(bool waits) => RunAsync(async s =>
@@ -129,7 +129,7 @@ public sealed class TransactionCommandTests
     });
 
     [Theory]
-    [InlineData(Job, Topic, true, Job)]
+    [ExtraData(Job, Topic, true, Job)]
     [InlineData("other", Topic, true, null)]
     [InlineData(Job, "other", false, null)]
     public Task A_user_sees_only_what_it_may_describe(string id, string topic, bool seesIt, string? shownId) => RunAsync(async s =>
@@ -158,7 +158,7 @@ public sealed class TransactionCommandTests
         await s.Cluster.ExpectAsync($"transactions abort {id} --yes", 2, "could not be listed");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Only_the_primary_reports_and_aborts_it_also_after_a_switchover() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;

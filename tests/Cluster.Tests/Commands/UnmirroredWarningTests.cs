@@ -12,7 +12,7 @@ public sealed class UnmirroredWarningTests
     private const string ByPattern = "Not mirrored: any topic outside the patterns (orders*).";
     private const string Drill = "drill --region --kafka-tls false";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task While_the_primary_responds_either_cluster_names_the_topics() => RunAsync(async cluster =>
     {
         await AssertSaysAsync(
@@ -31,7 +31,7 @@ public sealed class UnmirroredWarningTests
         await AssertSaysAsync(cluster, ByPattern, "promote --take-back --dry-run -c b");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_automatic_promotion_names_the_patterns_in_the_timeline_and_its_operation() => RunAsync(async cluster =>
     {
         await cluster.Pair.SetWitnessAsync(TimeSpan.FromSeconds(10));

@@ -9,7 +9,7 @@ public sealed class UnusedChannelTests
 {
     private static readonly TimeSpan Idle = TimeSpan.FromMinutes(3);
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, false)]
@@ -42,7 +42,7 @@ public sealed class UnusedChannelTests
     });
 
     [Theory]
-    [InlineData(false)]
+    [ExtraData(false)]
     [InlineData(true)]
     public Task A_restart_does_not_change_whether_a_channel_is_unused(bool isUsed) => Pair.RunAsync(Pair.Plan, async pair =>
     {

@@ -82,7 +82,7 @@ public sealed class WitnessCommandTests
         Assert.True(Sent(updates) is { IgnoreWitness: true, Configuration: { Witness: null, Topics: not null, MaxLagMs: 0 } });
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Only_detach_drops_the_witness_and_each_command_passes_the_override_on() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         await pair.SetWitnessAsync(LongDelay);
@@ -98,7 +98,7 @@ public sealed class WitnessCommandTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Promote_shows_the_refusal_of_the_witness_which_force_does_not_override() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;
@@ -129,7 +129,7 @@ public sealed class WitnessCommandTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Promote_succeeds_without_a_request_on_a_cluster_that_has_promoted_itself() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;

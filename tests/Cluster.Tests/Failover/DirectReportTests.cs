@@ -17,7 +17,7 @@ public sealed class DirectReportTests
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ForGood = TimeSpan.FromHours(1);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task While_the_queue_works_no_report_goes_over_HTTP() => RunAsync(nodes: 2, [], async (cluster, leader) =>
     {
         var reports = Tap.Watch(cluster.A.ControlPlane, "POST /failed");
@@ -30,7 +30,7 @@ public sealed class DirectReportTests
     });
 
     [Theory]
-    [InlineData(false)]
+    [ExtraData(false)]
     [InlineData(true)]
     public Task A_node_has_a_silent_leader_replaced(bool areDown) => RunAsync(nodes: 2, [], async (cluster, leader) =>
     {
@@ -44,7 +44,7 @@ public sealed class DirectReportTests
     });
 
     [Theory]
-    [InlineData(false)]
+    [ExtraData(false)]
     [InlineData(true)]
     public Task A_gateway_has_a_silent_leader_replaced(bool areDown) => RunAsync(nodes: 2, [NoFailover], async (cluster, leader) =>
     {
@@ -88,7 +88,7 @@ public sealed class DirectReportTests
                 HttpMethod.Post, $"api/nodes/{id}/failed?direct=true", new NodeFailedRequest("silent", FailureDetector.HeartbeatReporter));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_command_leaves_one_timeline_entry() =>
         RunAsync(nodes: 2, [], async (cluster, leader) =>
         {
@@ -99,7 +99,7 @@ public sealed class DirectReportTests
         });
 
     [Theory]
-    [InlineData(false)]
+    [ExtraData(false)]
     [InlineData(true)]
     public Task A_witness_promotes_the_secondary_and_restores_the_pair(bool areDown) => WitnessedPair.ProtectedAsync(async pair =>
     {
@@ -113,7 +113,7 @@ public sealed class DirectReportTests
         await WitnessedPair.UntilInPhaseAsync(pair.B, WitnessPhase.Protected).WaitAsync(9 * Soon, pair.Cluster.Test);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task A_witness_lets_the_primary_go_on_alone(bool areDown) => WitnessedPair.ProtectedAsync(async pair =>

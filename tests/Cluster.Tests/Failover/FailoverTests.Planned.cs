@@ -12,7 +12,7 @@ public sealed partial class FailoverTests
 {
     private const int RemovedExitCode = 4;
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_moved_channel_goes_to_the_chosen_node_and_its_former_leader_follows_it() => UnderLoadAsync(async (a, leader, _) =>
     {
         var before = await a.ChannelAsync(Channel);
@@ -40,7 +40,7 @@ public sealed partial class FailoverTests
                 c => c is { Leader: not null, Replicas.Count: >= 2 } && c.Replicas.All(r => r.NodeId != leader.Host)));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_node_that_gets_SIGTERM_hands_its_channels_over_and_the_last_one_ends_without_that()
     {
         var log = new List<string>();

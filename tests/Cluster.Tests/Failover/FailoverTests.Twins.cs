@@ -7,7 +7,7 @@ public sealed partial class FailoverTests
 {
     private const int IdInUseExitCode = 5;
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_second_process_with_a_leaders_id_ends_each_time_and_the_leader_leads_on() => UnderLoadAsync(async (a, leader, _) =>
     {
         var (before, twin) = (await a.ChannelAsync(Channel), a.Region.NewTwin(leader));
@@ -23,7 +23,7 @@ public sealed partial class FailoverTests
         Assert.Equal((before.Leader, before.Term), (after.Leader, after.Term));
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_frozen_leader_ends_when_it_resumes_and_finds_its_id_taken() => UnderLoadAsync(async (a, leader, _) =>
     {
         var twin = a.Region.NewTwin(leader);

@@ -116,7 +116,7 @@ public sealed partial class FailoverTests
         await a.UntilReplacedAsync(leader);
     });
 
-    [Theory, Tier(Tier.Gate)]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(1, false)]
     [InlineData(1, true)]
     [InlineData(2, true)]
@@ -131,7 +131,7 @@ public sealed partial class FailoverTests
             await a.UntilReplacedAsync(leader);
         });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_control_plane_that_is_away_for_a_minute_moves_nothing_and_then_replaces_who_died() =>
         UnderLoadAsync(async (a, leader, load) =>
         {

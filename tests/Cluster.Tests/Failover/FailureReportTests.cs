@@ -26,7 +26,7 @@ public sealed class FailureReportTests
 
     private List<UrgentFailoverMessage> Reports => _queue.ReportsOf(Gateway);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_node_that_cannot_be_reached_is_reported_with_its_incarnation_once_a_second_however_many_requests_say_so() =>
         RunAsync(async () =>
         {
@@ -44,7 +44,7 @@ public sealed class FailureReportTests
             Every.Item(gaps, gap => Assert.InRange(gap, 0.99, 3));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Another_incarnation_is_reported_anew() => RunAsync(nodes: 1, test: async () =>
     {
         var incarnations = new List<long?>();
@@ -77,7 +77,7 @@ public sealed class FailureReportTests
         Assert.Equal(_leader.Host, Reports[0].NodeId);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_control_plane_that_acts_on_the_report_is_all_that_a_failover_needs() => RunAsync(async () =>
     {
         _queue.Delivers = report => report.ObservedBy == Gateway.Host;
@@ -88,7 +88,7 @@ public sealed class FailureReportTests
         Assert.Equal(["m", "m"], await Witness.TextsAsync("ch"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_silent_node_is_reported_when_a_witness_cannot_reach_it_either_and_the_request_goes_to_the_next_leader() =>
         RunAsync(async () =>
         {
@@ -103,7 +103,7 @@ public sealed class FailureReportTests
             Assert.StartsWith($"?node={_leader}&incarnation={incarnation}&timeoutMs=", probes.Requests[0].Query, StringComparison.Ordinal);
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(true)]
     [InlineData(false)]
     public Task A_silent_node_is_not_reported_if_the_witness_reaches_it_or_is_too_old_to_probe(bool canProbe) => RunAsync(async () =>
@@ -117,7 +117,7 @@ public sealed class FailureReportTests
         Assert.Empty(Reports);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_leader_that_waits_for_its_storage_responds_to_pings_and_is_not_reported() => RunAsync(async () =>
     {
         var (pings, storage) = (Tap.Watch(_leader, "HEAD /ready"), _cluster.A.Storage);

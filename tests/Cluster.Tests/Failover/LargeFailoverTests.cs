@@ -18,7 +18,7 @@ public sealed class LargeFailoverTests
 
     private static readonly TimeSpan Downtime = TimeSpan.FromSeconds(5);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_successor_leads_with_its_standby_after_at_most_60_storage_calls_and_so_does_the_next() => RunAsync(0, async load =>
     {
         var region = load.Cluster.A;
@@ -42,7 +42,7 @@ public sealed class LargeFailoverTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_successor_that_dies_before_it_has_written_its_states_loses_nothing() => RunAsync(0, async load =>
     {
         await load.AgeAsync();
@@ -55,7 +55,7 @@ public sealed class LargeFailoverTests
         await load.AgeAsync();
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Openings_that_are_retried_do_not_hold_replicas_back() => RunAsync(0, async load =>
     {
         var region = load.Cluster.A;
@@ -79,7 +79,7 @@ public sealed class LargeFailoverTests
         await load.WriteToAllAsync();
     });
 
-    [Theory, Tier(Tier.Gate)]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(100)]
     [InlineData(400)]
     public Task The_whole_clusters_storage_calls_after_a_failover_have_one_bound_for_any_number_of_partitions(int partitions) =>
@@ -108,8 +108,8 @@ public sealed class LargeFailoverTests
 
     // The seed decides which two nodes a gateway polls for the route.
     [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
+    [ExtraData(0)]
+    [ExtraData(1)]
     [InlineData(2)]
     public Task A_silent_leader_is_replaced_within_a_second(int seed) => RunAsync(seed, async load =>
     {

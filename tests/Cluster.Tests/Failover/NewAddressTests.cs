@@ -16,7 +16,7 @@ public sealed class NewAddressTests
     private static readonly TimeSpan Downtime = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(5);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_gateway_and_the_replicas_find_nodes_that_have_all_moved() =>
         TestCluster.RunAsync(Plan with { Regions = 1, Nodes = 5 }, async cluster =>
         {
@@ -28,7 +28,7 @@ public sealed class NewAddressTests
             await cluster.Operator.InsistAsync("status").WaitAsync(3 * Soon, cluster.Test);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_finds_a_primary_whose_nodes_have_all_moved() => Pair.RunAsync(Plan, async pair =>
     {
         await CreateTopicAsync(pair.Cluster.A);
@@ -39,7 +39,7 @@ public sealed class NewAddressTests
         await pair.Primary.AppendAsync(Channel, "after").WaitAsync(Soon, pair.Cluster.Test);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_does_not_wait_for_the_complete_metadata_from_an_old_address() =>
         TestCluster.RunAsync(Pair.Plan, async cluster =>
         {
@@ -56,11 +56,11 @@ public sealed class NewAddressTests
 
     // The downtime decides where in its search the promoted cluster is.
     [Theory]
-    [InlineData(30)]
-    [InlineData(31)]
+    [ExtraData(30)]
+    [ExtraData(31)]
     [InlineData(32)]
-    [InlineData(33)]
-    [InlineData(34)]
+    [ExtraData(33)]
+    [ExtraData(34)]
     public Task A_former_primary_that_has_moved_and_cannot_ask_is_told_before_it_acknowledges_a_write(int downSeconds) =>
         Pair.RunAsync(Pair.Plan with { Nodes = 2 }, async pair =>
         {

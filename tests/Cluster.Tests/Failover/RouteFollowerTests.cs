@@ -35,7 +35,7 @@ public sealed class RouteFollowerTests
 
     private string NextPoll => $"?since={Routes.Version}&waitMs=20000";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_control_plane_is_asked_once_and_from_then_on_long_polls_wait_at_nodes() => RunAsync(async () =>
     {
         await _cluster.UntilAsync("a poll waits at each node", () => _atNodes.All(HasNextPoll));
@@ -46,7 +46,7 @@ public sealed class RouteFollowerTests
         Assert.Equal([""], ControlPlanePolls);
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_node_that_dies_under_the_poll_keeps_no_route_from_the_gateway() => RunAsync(async () =>
     {
         await _cluster.UntilAsync("a poll waits at each node", () => _atNodes.All(HasNextPoll));
@@ -57,7 +57,7 @@ public sealed class RouteFollowerTests
         Assert.Equal([""], ControlPlanePolls);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task When_the_leader_of_everything_dies_nodes_that_led_nothing_tell_the_next_route() => RunAsync(async () =>
     {
         Assert.Equal(_leader.Host, Routes.Find("__metadata")!.Leader!.NodeId);
@@ -68,7 +68,7 @@ public sealed class RouteFollowerTests
         Assert.Equal([""], ControlPlanePolls);
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task While_no_node_answers_the_control_plane_is_asked_and_nodes_again_as_soon_as_they_do() => RunAsync(async () =>
     {
         _leader.Kill(Outage);
@@ -82,7 +82,7 @@ public sealed class RouteFollowerTests
         Assert.Equal(polls, _atControlPlane.Count);
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task Where_nodes_are_too_old_to_know_the_route_the_control_plane_is_asked_by_one_long_poll_after_the_other() =>
         RunAsync(async () =>
         {
@@ -98,7 +98,7 @@ public sealed class RouteFollowerTests
             (await Gateway.TryAppendAsync("nothing")).AssertProblem(ApiErrorCode.NotFound);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task While_nobody_tells_the_route_requests_go_by_the_last_one_and_the_next_is_taken_when_somebody_does() => RunAsync(async () =>
     {
         var resets = new[] { _leader, _other, _cluster.A.ControlPlane }.Select(server => Tap.Intercept(server, Route, Reset)).ToList();
@@ -116,7 +116,7 @@ public sealed class RouteFollowerTests
     [Theory, Tier(Tier.Gate)]
     [InlineData(null, "a", "older", -7)]
     [InlineData(null, "b", "failed", 99)]
-    [InlineData("b/a-node1", "a", "failed", 99)]
+    [ExtraData("b/a-node1", "a", "failed", 99)]
     [InlineData("a/a-node7", "a", "failed", 99)]
     public Task A_route_that_is_older_or_another_clusters_or_a_strangers_is_not_taken(
         string? stranger, string clusterId, string outcome, long version) => RunAsync(async () =>
@@ -135,7 +135,7 @@ public sealed class RouteFollowerTests
         await CreateAsync("told-by-the-other-node");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task While_a_request_is_held_a_few_nodes_look_for_a_newer_route_and_none_does_afterwards() => RunAsync(async () =>
     {
         var (looks, mostLooks, queue) = (0, 0, new UrgentQueue(_cluster.A));
@@ -160,7 +160,7 @@ public sealed class RouteFollowerTests
             poll => Assert.EndsWith("&waitMs=250&look=true", poll.Query, StringComparison.Ordinal));
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_read_that_waits_at_a_leader_that_answers_makes_no_node_look() => RunAsync(async () =>
     {
         var attempts = 0;
@@ -172,7 +172,7 @@ public sealed class RouteFollowerTests
         Assert.False(read.IsCompleted);
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_channel_that_was_created_just_now_is_found_by_its_first_request_however_late_nodes_hear_of_it() => RunAsync(async () =>
     {
         foreach (var node in _cluster.A.Nodes)
@@ -197,7 +197,7 @@ public sealed class RouteFollowerTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task That_a_channel_does_not_exist_is_not_said_while_nobody_knows() => RunAsync(async () =>
     {
         _cluster.A.Storage.Faults = (_, _) => StorageFault.Throttled;

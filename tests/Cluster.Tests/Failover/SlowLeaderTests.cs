@@ -46,7 +46,7 @@ public sealed class SlowLeaderTests
         Assert.Empty(s.Gateway.Service<Outages>().Current());
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(Lookups)]
     [InlineData(Deletions)]
     public Task A_partition_is_unavailable_while_its_leader_says_so(string route) => RunAsync(async s =>
@@ -63,7 +63,7 @@ public sealed class SlowLeaderTests
         Assert.Single(BatchesOf((await s.Client.ReadAsync(FetchOf(0, At(0))))[0]));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_lookup_is_awaited_while_its_leader_says_that_it_is_slow() => RunAsync(async s =>
     {
         var until = s.Cluster.Now + Delay;
@@ -97,7 +97,7 @@ public sealed class SlowLeaderTests
         Assert.Equal((1, 1), (appends.Count, reads.Count));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_append_that_was_queued_for_longer_than_the_hold_is_held_through_a_failover() =>
         HttpScenario.RunAsync(nodes: 2, DefaultTimeouts, async s =>
         {
@@ -112,7 +112,7 @@ public sealed class SlowLeaderTests
             Assert.Equal("m", await s.Client.TextsAsync("ch"));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_primary_that_serves_its_clients_keeps_them_although_its_health_polls_are_slow() =>
         TestCluster.RunAsync(Pair.Plan, async cluster =>
         {

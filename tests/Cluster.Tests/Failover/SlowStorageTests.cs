@@ -6,9 +6,9 @@ namespace Baton.Cluster.Tests.Failover;
 public sealed class SlowStorageTests
 {
     [Theory, Tier(Tier.Gate)]
-    [InlineData(1_200, false)]
-    [InlineData(1_900, false)]
-    [InlineData(8_000, false)]
+    [ExtraData(1_200, false)]
+    [ExtraData(1_900, false)]
+    [ExtraData(8_000, false)]
     [InlineData(3_000, true)]
     public Task Storage_that_serves_every_call_slowly_ends_no_leadership(int callMs, bool isLowLatency) =>
         TestCluster.RunAsync(new() { Gateways = 1, Settings = [$"Wal:LowLatency={isLowLatency}"] }, async cluster =>

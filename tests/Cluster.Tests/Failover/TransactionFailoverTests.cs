@@ -34,7 +34,7 @@ public sealed class TransactionFailoverTests
             await load.AssertExactAsync();
         });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_transaction_over_1000_partitions_commits_in_all_after_its_coordinator_was_killed() =>
         TestCluster.RunAsync(Plan, async cluster =>
         {

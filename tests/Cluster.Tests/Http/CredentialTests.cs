@@ -141,7 +141,7 @@ public sealed class CredentialTests
         Assert.Equal(403, await StatusAsync(s, Basic("bob"), "GET", "channels/absent/messages"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_retry_at_another_leader_still_has_the_users_credentials() => RunAsync(nodes: 2, async s =>
     {
         await CreateUsersAsync(s, ["alice"], OnTopic("alice", AclOperation.Write, "ch"));

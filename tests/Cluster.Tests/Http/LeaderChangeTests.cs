@@ -13,7 +13,7 @@ namespace Baton.Cluster.Tests.Http;
 /// <summary>A client sees nothing but a delay when the route changes under its request.</summary>
 public sealed class LeaderChangeTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Requests_to_a_dead_leader_go_to_the_next_and_a_long_poll_keeps_only_its_remaining_wait() => RunAsync(nodes: 2, async s =>
     {
         var from = await s.NextLsnAsync();
@@ -35,7 +35,7 @@ public sealed class LeaderChangeTests
         await s.UntilHeldAsync(0);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_attempt_is_abandoned_for_a_higher_term_of_its_channel_and_for_no_other_change() => RunAsync(nodes: 2, async s =>
     {
         var (lost, appends) = (Tap.Intercept(s.Leader, Appends, LoseRequestAsync), Tap.Watch(s.Other, Appends));
@@ -73,7 +73,7 @@ public sealed class LeaderChangeTests
         Assert.Equal($"{term}", Assert.Single(appends.Requests).Term());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Without_a_hint_at_a_higher_term_the_same_node_is_asked_until_the_route_changes() => RunAsync(nodes: 2, async s =>
     {
         LeaderHint? hint = null;
@@ -137,7 +137,7 @@ public sealed class LeaderChangeTests
         await append;
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_thousand_held_appends_retry_one_at_a_time_and_all_go_to_the_next_leader() => RunAsync(nodes: 2, async s =>
     {
         const int Count = 1_000;

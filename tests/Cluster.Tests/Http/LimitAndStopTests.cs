@@ -11,7 +11,7 @@ namespace Baton.Cluster.Tests.Http;
 /// <summary>How much a gateway holds at most, and what becomes of it at SIGTERM.</summary>
 public sealed class LimitAndStopTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Requests_for_an_offline_channel_are_held_up_to_the_limit_and_others_get_429() =>
         RunAsync(nodes: 1, ["Gateway:MaxHeldRequests=2"], async s =>
         {
@@ -55,7 +55,7 @@ public sealed class LimitAndStopTests
             await s.AppendAsync(text);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task After_SIGTERM_the_gateway_refuses_connections_and_finishes_what_it_holds() => RunAsync(nodes: 2, async s =>
     {
         s.Leader.KillForNow();

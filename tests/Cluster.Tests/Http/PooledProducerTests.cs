@@ -10,7 +10,7 @@ namespace Baton.Cluster.Tests.Http;
 /// <summary>The producer ids and sequences that a gateway gives to appends that have none.</summary>
 public sealed class PooledProducerTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Successive_appends_share_a_producer_and_one_without_a_response_uses_up_its_sequence() =>
         RunAsync(nodes: 1, ["Gateway:HoldMs=300"], async s =>
         {

@@ -14,7 +14,7 @@ namespace Baton.Cluster.Tests.Http;
 /// <summary>Clients without producer ids see no error, and each of their writes takes effect once, where its response says.</summary>
 public sealed class RandomFaultTests
 {
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task Each_clients_appends_are_in_order_while_attempts_fail_and_the_leader_moves_or_dies() =>
         HttpScenario.RunAsync(nodes: 2, ["Gateway:AttemptTimeoutMs=150"], async s =>
         {

@@ -50,7 +50,7 @@ public sealed class TopicMessageTests
         Assert.Equal(["old", "older"], TextsOf(await ReadAsync(s, "clicks-old")));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_last_messages_are_counted_without_markers_and_aborted_or_open_transactions() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t");

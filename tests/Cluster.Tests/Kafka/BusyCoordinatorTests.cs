@@ -20,7 +20,7 @@ public sealed class BusyCoordinatorTests
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [ExtraData(true)]
     public Task Joins_of_a_large_group_share_writes_and_get_their_targets_afterwards(bool failsOver) => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t");
@@ -64,8 +64,8 @@ public sealed class BusyCoordinatorTests
         });
 
     [Theory]
-    [InlineData(null, KafkaError.None)]
-    [InlineData(45_000, KafkaError.None)]
+    [ExtraData(null, KafkaError.None)]
+    [ExtraData(45_000, KafkaError.None)]
     [InlineData(6_000, KafkaError.CoordinatorLoadInProgress)]
     public Task A_commit_waits_for_a_slow_journal_unless_that_would_end_a_classic_session(int? sessionMs, KafkaError error) =>
         KafkaScenario.RunAsync(async s =>
@@ -127,7 +127,7 @@ public sealed class BusyCoordinatorTests
             Assert.Equal((1, !moves), (calls.Count, backlog.IsCompleted));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Under_RPO_0_a_group_forms_in_one_rebalance_although_the_secondary_is_slow() => TestCluster.RunAsync(
         KafkaScenario.Smallest with { Regions = 2 },
         async cluster =>

@@ -39,7 +39,7 @@ public sealed class ConfigAdminTests
     [InlineData("retention.ms=-1", "-1")]
     [InlineData("retention.ms=94608000000", "-1")]
     [InlineData("retention.bytes=5 retention.ms=-1", "5")]
-    [InlineData("max.message.bytes=25000000 message.timestamp.difference.max.ms=5 segment.bytes=100", "-1")]
+    [ExtraData("max.message.bytes=25000000 message.timestamp.difference.max.ms=5 segment.bytes=100", "-1")]
     public Task Only_what_was_set_is_listed_as_set_and_no_topic_has_a_default_size(string set, string bytes) =>
         KafkaScenario.RunAsync(async s =>
         {

@@ -86,7 +86,7 @@ public sealed class ConnectionLimitTests
             release.SetResult();
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_connection_is_closed_a_timeout_after_its_last_response_and_not_during_a_request() =>
         KafkaScenario.RunAsync(["Kafka:MaxIdleMs=10000"], async s =>
         {
@@ -107,7 +107,7 @@ public sealed class ConnectionLimitTests
             Assert.Equal(1, PrometheusText.Parse(await s.Gateway.ScrapeAsync()).Value("baton_gateway_kafka_idle_timeouts_total"));
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("librdkafka", new[] { 200, 400 }, 600)]
     [InlineData("apache-kafka-java", new int[0], 200)]
     [InlineData("", new int[0], 200)]
@@ -123,7 +123,7 @@ public sealed class ConnectionLimitTests
             Assert.Equal(closedAt, Math.Round((s.Cluster.Now - began).TotalSeconds));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_connection_that_asks_every_five_minutes_or_so_stays_open_and_is_never_silent_for_four() =>
         KafkaScenario.RunAsync(["Kafka:MaxIdleMs=200000"], async s =>
         {

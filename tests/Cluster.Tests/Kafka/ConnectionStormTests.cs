@@ -25,7 +25,7 @@ public sealed class ConnectionStormTests
     private static readonly TimeSpan NodeLatency = TimeSpan.FromMilliseconds(100);
     private static readonly string[] Topics = ["a", "b", "Has.Dots"];
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_calls_to_the_metadata_leader_grow_neither_with_clients_nor_with_topics() => RunAsync(async s =>
     {
         var clients = await ConnectAllAsync(s);
@@ -48,7 +48,7 @@ public sealed class ConnectionStormTests
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [ExtraData(true)]
     public Task A_request_does_not_share_a_read_that_began_before_a_change(bool listsAll) => RunAsync(async s =>
     {
         var request = listsAll ? new MetadataRequest(null) : Describe("a", "b", "new");
@@ -98,7 +98,7 @@ public sealed class ConnectionStormTests
         Assert.Equal(2, commands.Count);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_list_of_named_topics_has_pages_and_takes_kafkas_names() => RunAsync(async s =>
     {
         const string Path = "metadata/topics?names=b,missing,Has.Dots,b&max=1";
@@ -110,7 +110,7 @@ public sealed class ConnectionStormTests
         Assert.Null(second.Next);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Without_a_metadata_leader_a_client_behind_a_held_read_waits_little_longer_than_one_hold() => RunAsync(async s =>
     {
         using var early = await s.ConnectAsync();

@@ -16,7 +16,7 @@ public sealed class EndOffsetAvailabilityTests
 {
     private const int Lookups = 1_000;
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(nameof(EventKind.TableOutage), 30)]
     [InlineData(nameof(EventKind.BlobOutage), 6)] // Then the leader gives up, and serves no fetch either.
     public Task One_storage_service_is_enough(string outage, int seconds) => WithTopicAsync(async (cluster, broker) =>
@@ -30,7 +30,7 @@ public sealed class EndOffsetAvailabilityTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_new_group_starts_without_tables() => WithTopicAsync(async (cluster, broker) =>
     {
         Faults.Inject(cluster, cluster.A, Fault(EventKind.TableOutage));
@@ -44,7 +44,7 @@ public sealed class EndOffsetAvailabilityTests
         Assert.InRange(cluster.Now - began, TimeSpan.Zero, TimeSpan.FromSeconds(10));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_chosen_topic_has_an_end_without_the_secondary() => RunAsync(async (cluster, atA, _) =>
     {
         await cluster.Operator.InsistAsync($"rpo 0 --topic {Topic} -c a --yes");
@@ -57,7 +57,7 @@ public sealed class EndOffsetAvailabilityTests
         Assert.Equal(2, (await atA.ListOffsetAsync(Topic, timeout: TimeSpan.FromMilliseconds(500))).Offset);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Lookups_that_follow_each_other_share_the_table_reads() => WithTopicAsync(async (cluster, _) =>
     {
         var reads = 0;
@@ -69,7 +69,7 @@ public sealed class EndOffsetAvailabilityTests
         Assert.InRange(reads, 1, Lookups / 10);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Lookups_that_follow_each_other_share_the_calls_to_a_distant_secondary() => RunAsync(async (cluster, _, _) =>
     {
         await cluster.Operator.InsistAsync("rpo 0 -c a --yes");
@@ -81,7 +81,7 @@ public sealed class EndOffsetAvailabilityTests
         Assert.InRange(calls.Count, 1, Lookups / 50);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Partitions_without_an_end_share_one_probe() => RunAsync(async (cluster, atA, _) =>
     {
         await cluster.Operator.InsistAsync("topics create wide --partitions 40 -c a");
@@ -113,7 +113,7 @@ public sealed class EndOffsetAvailabilityTests
         Assert.InRange(cluster.Now - toldAt, ReadLease.OfTerm.Wait, TimeSpan.FromSeconds(1));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_promoted_secondary_outlasts_the_lease_of_a_primary_that_is_still_running() => RunAsync(async (cluster, atA, atB) =>
     {
         await cluster.Operator.InsistAsync("rpo 0 -c a --yes");

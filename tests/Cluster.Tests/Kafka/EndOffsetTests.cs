@@ -74,7 +74,7 @@ public sealed class EndOffsetTests
             Assert.Equal(0, (await atA.ListOffsetAsync(Topic, Earliest)).Offset);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Under_RPO_0_the_ends_of_many_partitions_cost_one_call_to_the_secondary() => RunAsync(async (cluster, atA, _) =>
     {
         await cluster.Operator.InsistAsync("topics create wide --partitions 40 -c a");

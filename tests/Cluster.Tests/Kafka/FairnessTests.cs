@@ -16,7 +16,7 @@ public sealed class FairnessTests
 {
     private const int MiB = 1024 * 1024;
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(50 * MiB, MiB, 4, "2 2 2 2 2 2 2 2 2 2 2 2")]
     [InlineData(50 * MiB, 1_000, 12, "1 1 1 1 1 1 1 1 1 1 1 1")]
     [InlineData(2 * MiB, MiB, 3, "3 3 0 0 0 0 0 0 0 0 0 0")]
@@ -59,7 +59,7 @@ public sealed class FairnessTests
         });
 
     [Theory]
-    [InlineData("Gateway")]
+    [ExtraData("Gateway")]
     [InlineData("Node")]
     public Task A_bulk_producer_leaves_request_memory_for_others_and_keeps_its_order(string program) => KafkaScenario.RunAsync(
         [$"{program}:MaxRequestBytesInFlight={8 * MiB}", "Wal:PaceMs=1000", $"Wal:MaxBatchBytes={16 * MiB}"],
@@ -74,7 +74,7 @@ public sealed class FairnessTests
             Assert.Equal(Enumerable.Range(0, 48).Select(n => n / 3L), (await bulk).Select(written => written.BaseOffset));
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(20, 0)]
     [InlineData(19, 1)]
     public Task Offsets_by_time_are_awaited_as_long_as_results_arrive(int healthy, int timeouts) => KafkaScenario.RunAsync(async s =>
@@ -93,7 +93,7 @@ public sealed class FairnessTests
         Assert.Equal(Enumerable.Repeat(KafkaError.RequestTimedOut, timeouts), errors);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(1)]
     [InlineData(500)]
     public Task Many_lookups_by_time_do_not_lengthen_the_wait_for_an_unavailable_partition(int failing) => KafkaScenario.RunAsync(async s =>

@@ -42,7 +42,7 @@ public sealed class GroupConfigTests
             Assert.Empty(await ListAsync(s.Client, Group));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_changed_timeout_applies_to_its_group_from_each_members_next_heartbeat_and_after_a_restart() =>
         KafkaScenario.RunAsync(["Metadata:ConsumerMinSessionTimeoutMs=1000", "Metadata:ConsumerMinHeartbeatIntervalMs=100"], async s =>
         {

@@ -22,7 +22,7 @@ public sealed class GroupPositionTests
     });
 
     [Theory]
-    [InlineData(false)]
+    [ExtraData(false)]
     [InlineData(true)]
     public Task A_group_that_has_never_committed_starts_in_an_added_partition_only_until_it_leaves(bool usesConsumerProtocol) =>
         RunAsync(async app =>
@@ -68,7 +68,7 @@ public sealed class GroupPositionTests
         Assert.Equal("0 0", await app.OffsetsAsync(0, 1));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_second_restore_gives_the_start_again_to_a_group_that_has_not_committed() => RunAsync(async app =>
     {
         await app.BeginToReadAsync();
@@ -93,7 +93,7 @@ public sealed class GroupPositionTests
         Assert.Equal(0, (await new GroupMember(app.Client, names[^1], "t").FetchCommitsAsync([101]))[0].Offset);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_new_group_does_not_get_the_history_of_its_quiet_partitions_when_the_topic_grows() => RunAsync(async app =>
     {
         await app.Group.FeedAsync(app.Client);
@@ -108,7 +108,7 @@ public sealed class GroupPositionTests
     [Theory]
     [InlineData("topics restore t --at AT --replace --yes")]
     [InlineData("topics restore other --at AT --replace --group g --yes")]
-    [InlineData("groups reset g --as-of AT --yes")]
+    [ExtraData("groups reset g --as-of AT --yes")]
     public Task A_group_returns_to_the_start_of_partitions_in_which_it_had_not_committed(string command) => RunAsync(async app =>
     {
         await app.Group.FeedAsync(app.Client);
@@ -123,7 +123,7 @@ public sealed class GroupPositionTests
         await app.AssertMissesNothingAsync();
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("t")]
     [InlineData("other --group g")]
     public Task A_group_that_began_after_the_time_of_a_restore_returns_to_the_start(string what) => RunAsync(async app =>
@@ -138,7 +138,7 @@ public sealed class GroupPositionTests
         await app.AssertMissesNothingAsync();
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_undo_leaves_offsets_in_the_partitions_that_an_input_has_got_since() => RunAsync(async app =>
     {
         await app.Group.BeginAsync(app.Client);
@@ -151,7 +151,7 @@ public sealed class GroupPositionTests
         Assert.Equal("1 1 0", await app.OffsetsAsync(0, 1, 2));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_undo_gives_offsets_to_a_group_that_began_after_the_restore() => RunAsync(async app =>
     {
         await app.Cluster.ExpectAsync($"topics restore t --at {await app.MarkAsync()} --replace --yes");
@@ -183,7 +183,7 @@ public sealed class GroupPositionTests
         await app.AssertMissesNothingAsync();
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_group_whose_input_has_partly_expired_returns_to_what_is_left() => RunAsync(async app =>
     {
         await app.Group.BeginAsync(app.Client);
@@ -212,7 +212,7 @@ public sealed class GroupPositionTests
         Assert.Equal("1", await app.OffsetsAsync(2));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task A_promoted_secondary_has_the_start_of_an_added_partition(bool hasRpoZero) => Pair.RunAsync(Pair.Plan, async pair =>

@@ -17,9 +17,9 @@ public sealed class IdleLimitTests
     private static readonly JoinGroupRequest Join = new(Group, 6_000, 120_000, "", null, "consumer", [new("range", Subscription)], null);
 
     [Theory]
-    [InlineData("apache-kafka-java", KafkaError.NotCoordinator)]
-    [InlineData("librdkafka", KafkaError.NotCoordinator)]
-    [InlineData("", KafkaError.NotCoordinator)]
+    [ExtraData("apache-kafka-java", KafkaError.NotCoordinator)]
+    [ExtraData("librdkafka", KafkaError.NotCoordinator)]
+    [ExtraData("", KafkaError.NotCoordinator)]
     [InlineData("kgo", KafkaError.MemberIdRequired)]
     [InlineData("kafka-python", KafkaError.MemberIdRequired)]
     public Task A_waiting_member_is_told_to_join_again_and_keeps_its_place_beyond_its_session(string software, KafkaError told) =>
@@ -41,8 +41,8 @@ public sealed class IdleLimitTests
         });
 
     [Theory]
-    [InlineData("keeps its id")]
-    [InlineData("forgets its id")]
+    [ExtraData("keeps its id")]
+    [ExtraData("forgets its id")]
     [InlineData("never had an id")]
     [InlineData("is static")]
     public Task A_new_member_that_joins_again_is_in_the_group_once(string kind) => KafkaScenario.RunAsync(Limit, async s =>
@@ -84,7 +84,7 @@ public sealed class IdleLimitTests
         Assert.Equal(Subscription, (await syncing).Assignment.ToArray());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_request_behind_a_waiting_one_has_its_own_time() => KafkaScenario.RunAsync(Limit, async s =>
     {
         await FormAsync(s);
@@ -97,7 +97,7 @@ public sealed class IdleLimitTests
         Assert.InRange((s.Cluster.Now - began).TotalSeconds, 2 * MaxWaitSeconds, (2 * MaxWaitSeconds) + 1);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_fetch_returns_empty() => KafkaScenario.RunAsync(Limit, async s =>
     {
         await s.CreateTopicAsync("t");
@@ -127,7 +127,7 @@ public sealed class IdleLimitTests
             Every.Item(responses, response => Assert.Equal(KafkaError.RequestTimedOut, response.Topics[0].Partitions[0].Error));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_change_times_out_and_still_takes_effect() => KafkaScenario.RunAsync(Limit, async s =>
     {
         await s.CreateTopicAsync("t");

@@ -34,7 +34,7 @@ public sealed class InSyncReplicaTests
             await UntilAsync(s.Cluster, s.Client, "t", "in sync [1,1,1], offline []");
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_ISR_is_empty_while_the_loss_of_the_secondary_stops_the_writes() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;

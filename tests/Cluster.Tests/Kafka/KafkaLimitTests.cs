@@ -76,7 +76,7 @@ public sealed class KafkaLimitTests
         Assert.Single(lookups.Requests);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Ten_thousand_lookups_by_time_are_split_and_may_outlast_the_attempt_timeout() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t");

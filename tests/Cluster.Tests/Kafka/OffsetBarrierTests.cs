@@ -38,7 +38,7 @@ public sealed class OffsetBarrierTests
         Assert.Equal(ApiErrorCode.NotLeader, await CheckAsync(scenario.Node, Topic, term: long.MaxValue));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Under_RPO_0_only_a_mirrored_topic_needs_the_secondary_for_its_end() => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         await cluster.Pair.AttachAsync("--exclude local");

@@ -14,7 +14,7 @@ public sealed class OldServerTests
     [Theory]
     [InlineData("0.12.0", "0.11.0", "0.11.0", null)]
     [InlineData("0.10.0", "0.10.0", "0.10.0", "Too old for Baton 0.12.0: the control plane (0.10.0)")]
-    [InlineData("0.12.0", "0.10.0", "0.11.0", "Too old for Baton 0.12.0: node a-node1 (0.10.0)")]
+    [ExtraData("0.12.0", "0.10.0", "0.11.0", "Too old for Baton 0.12.0: node a-node1 (0.10.0)")]
     [InlineData("0.12.0", "0.12.0", "0.10.0", "Too old for Baton 0.12.0: the gateway (0.10.0)")]
     [InlineData("0.11.0", "0.12.0", null, "Too old for Baton 0.12.0: the gateway (no version)")]
     public Task Status_names_the_servers_that_are_too_old(string controlPlane, string nodes, string? gateway, string? problem) =>

@@ -87,7 +87,7 @@ public sealed class QuotaAdminTests
         await s.Cluster.ExpectAsync("users quota <default> --produce off -c a", 0, "Removed");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Quotas_survive_a_promotion_and_a_failback() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;

@@ -12,7 +12,7 @@ namespace Baton.Cluster.Tests.Kafka;
 public sealed class ReplacedTopicTests
 {
     [Theory]
-    [InlineData(false, true)]
+    [ExtraData(false, true)]
     [InlineData(false, false)]
     [InlineData(true, true)]
     public Task Members_cannot_commit_their_positions_and_continue_from_the_restored_offsets(bool isModern, bool isOneStep) =>

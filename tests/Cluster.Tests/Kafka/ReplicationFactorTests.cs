@@ -65,7 +65,7 @@ public sealed class ReplicationFactorTests
         Assert.Equal(2, await FactorAsync(s.Client));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_next_leader_applies_a_change_that_the_control_plane_has_missed() =>
         KafkaScenario.RunAsync(KafkaScenario.Smallest with { Nodes = 3 }, async s =>
         {

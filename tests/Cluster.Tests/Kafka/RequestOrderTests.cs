@@ -166,7 +166,7 @@ public sealed class RequestOrderTests
         Assert.EndsWith($"minLsn={lsn}", confirmations.Requests.Single().Query, StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_long_poll_ends_without_the_records_of_a_produce_that_waits_behind_it() => RunAsync(held: null, async () =>
     {
         var (fetched, began) = (Client.ReadAsync(FetchOf(30_000, At(0))), _scenario.Cluster.Now);

@@ -36,7 +36,7 @@ public sealed class SharedQuotaTests
         });
 
     // Each connection's first request is written at once, as in Kafka. So the minute starts after those.
-    [Theory, Tier(Tier.Gate)]
+    [Theory, Tier(Tier.Nightly)]
     [MemberData(nameof(Loads))]
     public Task Writers_get_their_quota_without_a_wait(int clients, int batchBytes) => RunAsync(Quota.Produce, batchBytes, (s, rate) =>
     {
@@ -51,7 +51,7 @@ public sealed class SharedQuotaTests
         }));
     });
 
-    [Theory, Tier(Tier.Gate)]
+    [Theory, Tier(Tier.Nightly)]
     [MemberData(nameof(Loads))]
     public Task Transactions_commit_their_quota(int clients, int batchBytes) => RunAsync(Quota.Produce, batchBytes, (s, rate) =>
         MeasureAsync(s, clients, rate, TimeSpan.Zero, async (client, index) =>

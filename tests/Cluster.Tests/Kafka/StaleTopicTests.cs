@@ -18,7 +18,7 @@ namespace Baton.Cluster.Tests.Kafka;
 /// </summary>
 public sealed class StaleTopicTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_batch_is_written_to_the_new_topic() => RunAsync(async (_, client) =>
     {
         Assert.Equal(KafkaError.None, await client.ProduceAsync("t", "three"));
@@ -27,7 +27,7 @@ public sealed class StaleTopicTests
         Assert.Equal(["first"], await ValuesAsync(client, "old"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_http_request_goes_to_the_channel_that_the_node_names_and_the_next_goes_there_at_once() =>
         RunAsync(async (cluster, _) =>
         {
@@ -45,7 +45,7 @@ public sealed class StaleTopicTests
             Assert.Equal(["t-0 0", $"t-0-g2 {id}", $"t-0-g2 {id}"], appends);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_fetch_reads_the_new_topic() =>
         RunAsync(async (_, client) => Assert.Equal(["one", "two"], await ValuesAsync(client, "t")));
 

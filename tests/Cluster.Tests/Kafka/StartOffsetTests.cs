@@ -24,7 +24,7 @@ public sealed class StartOffsetTests
 
     private static readonly ClusterPlan TwoNodes = new() { Nodes = 2, Gateways = 1 };
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_partition_that_was_empty_at_two_promotions_starts_at_0() => RunAsync(async (cluster, _) =>
     {
         await cluster.Pair.AttachAndVerifyAsync();
@@ -41,7 +41,7 @@ public sealed class StartOffsetTests
         await AssertStartAsync(atA, 0, readThrough: 0, firstMessage: written.BaseOffset);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_that_is_created_before_the_failback_starts_at_0() => RunAsync(async (cluster, _) =>
     {
         await cluster.Pair.AttachAndVerifyAsync();
@@ -55,7 +55,7 @@ public sealed class StartOffsetTests
         Assert.False((await atB.FetchAsync("new"))[0].Records.IsEmpty);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Deleting_up_to_the_first_message_after_a_gap_keeps_a_group_that_had_read_all() => RunAsync(async (cluster, atA) =>
     {
         await WriteAsync(cluster, atA);
@@ -94,7 +94,7 @@ public sealed class StartOffsetTests
         await AssertStartAsync(atA, end, readThrough: 1, firstMessage: end);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_partial_history_has_every_group_continue_at_its_start() => RunAsync(async (cluster, _) =>
     {
         await TransactAsync(cluster, hasAbortedTail: true);
@@ -108,7 +108,7 @@ public sealed class StartOffsetTests
         await AssertStartAsync(atB, written.BaseOffset, readThrough: 1, firstMessage: written.BaseOffset, isPartial: true);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_restored_topic_keeps_its_start() => RunAsync(async (cluster, atA) =>
     {
         await TransactAsync(cluster, hasAbortedTail: true);
@@ -123,7 +123,7 @@ public sealed class StartOffsetTests
         await AssertStartAsync(atA, first, readThrough: 1, firstMessage: first);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task A_group_passes_a_gap_once_a_message_follows_and_none_lies_before(bool hasAbortedTail) => RunAsync(async (cluster, _) =>
@@ -153,7 +153,7 @@ public sealed class StartOffsetTests
         Assert.Equal(0, await ResumeAsync(atB, CommittedOffset.LogStart));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(0)]
     [InlineData(1)]
     public Task A_group_passes_the_gap_of_a_restore(int kept) => RunAsync(async (cluster, atA) =>
@@ -172,7 +172,7 @@ public sealed class StartOffsetTests
         Assert.Equal(kept == 0 ? first : 0, await ResumeAsync(atA, CommittedOffset.LogStart));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task A_former_secondary_and_a_read_only_copy_move_groups_too(bool isDetached) => RunAsync(async (cluster, atA) =>
@@ -237,7 +237,7 @@ public sealed class StartOffsetTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Many_offsets_cost_one_call_to_each_leader_and_none_to_a_table() => KafkaScenario.RunAsync(TwoNodes, async s =>
     {
         await s.CreateTopicAsync(Topic, 100);

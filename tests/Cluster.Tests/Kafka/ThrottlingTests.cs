@@ -26,7 +26,7 @@ public sealed class ThrottlingTests
 
     private static readonly Quota OfProducer = new(Quota.Produce, null, App, Rate), OfConsumer = OfProducer with { Key = Quota.Consume };
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(1, false)]
     [InlineData(4, false)]
     [InlineData(4, true)]
@@ -37,7 +37,7 @@ public sealed class ThrottlingTests
             return Rate / 2;
         }));
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(1, false, Rate / 10)]
     [InlineData(12, false, Rate / 2)]
     [InlineData(1, true, Rate / 2)]
@@ -53,7 +53,7 @@ public sealed class ThrottlingTests
             });
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(3)]
     [InlineData(9)]
     public Task Pipelined_requests_without_acks_are_paced_and_outlast_their_connection(short version) => RunAsync(OfProducer, async s =>
@@ -69,7 +69,7 @@ public sealed class ThrottlingTests
         Assert.Equal(20, (await s.Client.ListOffsetAsync("t")).Offset);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_response_has_the_throttle_time_for_which_the_connection_is_muted() =>
         RunAsync(OfProducer, async s =>
         {
@@ -87,7 +87,7 @@ public sealed class ThrottlingTests
         });
 
     [Theory]
-    [InlineData(0)]
+    [ExtraData(0)]
     [InlineData(17)]
     public Task Librdkafka_gets_keepalives_while_it_is_muted(int sendsAfterSeconds) =>
         KafkaScenario.RunAsync(["Kafka:MaxIdleMs=20000"], async s =>
@@ -106,7 +106,7 @@ public sealed class ThrottlingTests
         });
 
     [Theory]
-    [InlineData(false)]
+    [ExtraData(false)]
     [InlineData(true)]
     public Task Another_muted_client_is_closed_at_the_idle_limit_and_its_next_connection_waits_for_the_rest(bool sendsAhead) =>
         KafkaScenario.RunAsync(["Kafka:MaxIdleMs=20000"], async s =>
@@ -129,9 +129,9 @@ public sealed class ThrottlingTests
         });
 
     [Theory]
-    [InlineData("removal")]
+    [ExtraData("removal")]
     [InlineData("raise")]
-    [InlineData("shutdown")]
+    [ExtraData("shutdown")]
     public Task A_wait_holds_no_memory_and_ends_within_seconds_of(string end) => RunAsync(OfProducer with { BytesPerSecond = 1 }, async s =>
     {
         using var muted = await ConnectAsync(s);
@@ -162,7 +162,7 @@ public sealed class ThrottlingTests
         Assert.Equal(0, response.ThrottleMs);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_producer_does_not_wait_for_the_bytes_of_another() => RunAsync(OfProducer, async s =>
     {
         using KafkaConnection first = await ConnectAsync(s), second = await ConnectAsync(s);
@@ -174,7 +174,7 @@ public sealed class ThrottlingTests
         Assert.InRange(response.ThrottleMs, 47_000, 48_100);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_throttled_fetch_returns_at_once_and_empty_and_opens_no_session() => RunAsync(OfConsumer, async s =>
     {
         await s.Client.ErrorsAsync(Produce(50 * Rate));

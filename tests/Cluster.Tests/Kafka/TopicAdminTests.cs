@@ -70,7 +70,7 @@ public sealed class TopicAdminTests
             Assert.DoesNotContain(created.Configs!, c => c.Name == "internal.segment.bytes");
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_hundred_topics_are_in_flight_together() => KafkaScenario.RunAsync(async s =>
     {
         var (arrived, all) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));

@@ -66,7 +66,7 @@ public sealed class TopicIdTests
         await s.Cluster.UntilAsync("the topic is forgotten", () => Directory(s).Cached("t") is null);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_is_deleted_by_its_id_although_the_gateway_has_missed_its_restore() => KafkaScenario.RunAsync(async s =>
     {
         var id = await CreateElsewhereAsync(s, 1);

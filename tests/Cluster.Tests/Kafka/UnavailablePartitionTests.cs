@@ -25,8 +25,8 @@ public sealed class UnavailablePartitionTests
     private static readonly ListOffsetsRequest Ends = new(-1, 0, [new("t", [new(Healthy, -1, -1), new(Sick, -1, -1)])]);
 
     [Theory]
-    [InlineData("killed", true)]
-    [InlineData("frozen", false)]
+    [ExtraData("killed", true)]
+    [ExtraData("frozen", false)]
     [InlineData("black-holed", true)]
     public Task A_producer_of_both_partitions_stalls_once_and_writes_everything_in_order(string fault, bool isIdempotent) =>
         RunAsync(async (s, leader) =>
@@ -53,7 +53,7 @@ public sealed class UnavailablePartitionTests
             Assert.Equal(Enumerable.Range(0, sick.Count + 1), isIdempotent ? written : written.Distinct());
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_batch_that_delays_nothing_is_held_until_it_does_and_its_partition_is_served_when_it_recovers() =>
         RunAsync(async (s, leader) =>
         {
@@ -76,7 +76,7 @@ public sealed class UnavailablePartitionTests
             Assert.Equal(3, (await s.WrittenAsync(Sick))[(int)retry.BaseOffset]);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_client_that_would_reuse_the_sequence_of_a_written_sibling_gets_no_early_error() => RunAsync(async (s, leader) =>
     {
         using var kafkajs = await s.ConnectAsync(new() { Software = "" });
@@ -105,7 +105,7 @@ public sealed class UnavailablePartitionTests
         Assert.Equal(None, (await s.Client.WriteAsync(Plain(1), Sick)).Error);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_raised_hold_keeps_a_longer_outage_invisible() => RunAsync(["Gateway:HoldMs=60000"], async (s, leader) =>
     {
         leader.Pause(Outage);
@@ -160,7 +160,7 @@ public sealed class UnavailablePartitionTests
             "the metadata is read again", async () => await s.Client.ErrorsAsync(request) is [KafkaError.UnknownTopicOrPartition]);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_partition_that_waits_for_its_secondary_stays_unavailable_until_that_is_back() =>
         TestCluster.RunAsync(Pair.Plan, async cluster =>
         {

@@ -22,7 +22,7 @@ public sealed class WaitingClientTests
         Assert.Equal(1, await WritesOfEachAsync(s, n => Task.WhenAll(CommitAsync(s, n), producer.WriteAsync(RecordCalls.Plain(n)))));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task A_transaction_takes_four_writes_with_or_without_offsets(bool hasOffsets) => KafkaScenario.RunAsync(Paced, async s =>
@@ -53,7 +53,7 @@ public sealed class WaitingClientTests
         }
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task After_a_quiet_time_a_burst_waits_for_no_pace_until_the_savings_are_spent() =>
         KafkaScenario.RunAsync(["Wal:WritesPerSecond=3"], async s =>
         {

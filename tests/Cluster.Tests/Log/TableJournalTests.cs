@@ -74,7 +74,7 @@ public sealed class TableJournalTests
         StorageFault Next() => faults.TryDequeue(out var fault) ? fault : StorageFault.Throttled;
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_outage_of_all_tables_delays_writes_and_loses_none() => RunAsync(async (cluster, load, _) =>
     {
         Faults.Inject(cluster, cluster.A, new(0, EventKind.TableOutage, AtSecondary: false, Choice: 0, TimeSpan.FromSeconds(20), default));

@@ -19,7 +19,7 @@ public sealed class JournalledMetadataTests
 
     private static readonly ClusterPlan Plan = new() { Gateways = 1 };
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task They_outlast_the_death_of_all_nodes() => RunAsync((s, _) =>
     {
         foreach (var node in s.Cluster.A.Nodes)
@@ -38,7 +38,7 @@ public sealed class JournalledMetadataTests
         return Task.CompletedTask;
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task A_repair_takes_them_from_a_nodes_memory_if_the_last_commit_is_damaged_or_the_journal_is_deleted(bool isDeleted) =>

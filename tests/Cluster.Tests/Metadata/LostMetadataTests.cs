@@ -55,7 +55,7 @@ public sealed class LostMetadataTests
         Assert.Equal("old", await a.TextsAsync("back-0"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_transaction_whose_beginning_is_lost_cannot_commit_and_blocks_no_reader() => KafkaScenario.RunAsync(Plan, async s =>
     {
         await s.CreateTopicAsync("t");

@@ -43,7 +43,7 @@ public sealed class MetadataTopicTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Thirty_two_callers_who_create_one_topic_at_once_get_one_topic_with_one_assignment() => RunAsync(async (a, hosts) =>
     {
         var callers = Enumerable.Range(0, 16).Select(i => (Host: hosts[i % hosts.Length], Text: $"m{i:D2}")).ToList();
@@ -63,7 +63,7 @@ public sealed class MetadataTopicTests
             t => Assert.Equal((lsn, "together-0"), (t.TopicId, Assert.Single(t.Partitions).Channel)));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Of_two_who_create_one_topic_at_once_one_is_told_that_it_did_and_one_that_it_exists() => RunAsync(async (a, hosts) =>
     {
         for (var round = 0; round < 3; round++)
@@ -77,7 +77,7 @@ public sealed class MetadataTopicTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_that_is_deleted_and_created_again_has_its_new_partitions_and_an_empty_log() => RunAsync(async (a, hosts) =>
     {
         var first = (await CommandAsync(a, hosts[0], new CreateTopic("again", 2, 2))).Value;
@@ -98,7 +98,7 @@ public sealed class MetadataTopicTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_writer_reads_its_own_write_on_every_node() => RunAsync(async (a, hosts) =>
     {
         await a.RunAsync(new CreateTopic("own", 1, 1), new CreateConsumerGroup("own"));

@@ -47,7 +47,7 @@ public sealed class RepeatedChangeTests
             };
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_replaced_primary_does_not_confirm_a_deletion_that_only_it_has() =>
         TestCluster.RunAsync(new() { Regions = 2, Nodes = 1, Gateways = 1 }, async cluster =>
         {

@@ -14,7 +14,7 @@ public sealed class ReusedTopicNameTests
     private static readonly ClusterPlan Plan = new() { Nodes = 2, Gateways = 1 };
     private static readonly TimeSpan Freeze = TimeSpan.FromSeconds(20);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_frozen_gateway_uses_the_new_topic_and_not_the_one_that_was_restored_under_another_name() =>
         TestCluster.RunAsync(Plan, async cluster =>
         {

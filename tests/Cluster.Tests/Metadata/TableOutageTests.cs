@@ -18,10 +18,10 @@ public sealed class TableOutageTests
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
     [Theory]
-    [InlineData(1, false)]
+    [ExtraData(1, false)]
     [InlineData(1, true)]
-    [InlineData(3, false)]
-    [InlineData(3, true)]
+    [ExtraData(3, false)]
+    [ExtraData(3, true)]
     public Task Writes_and_large_commits_go_on_and_outlast_a_later_crash(int nodes, bool restarts) =>
         KafkaScenario.RunAsync(new ClusterPlan { Nodes = nodes, Gateways = 1 }, async s =>
         {

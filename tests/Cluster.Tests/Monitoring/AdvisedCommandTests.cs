@@ -16,7 +16,7 @@ public sealed class AdvisedCommandTests
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [ExtraData(true)]
     public Task Failover_replaces_a_silent_leader_without_the_queues(bool areDown) =>
         WithLeaderAsync([NodeControls.NoFailover], async (cluster, leader) =>
         {
@@ -38,9 +38,9 @@ public sealed class AdvisedCommandTests
     });
 
     [Theory]
-    [InlineData("resume", false)]
+    [ExtraData("resume", false)]
     [InlineData("resume", true)]
-    [InlineData("failover", true)]
+    [ExtraData("failover", true)]
     public Task Resume_or_failover_replaces_a_leader_that_died_in_a_pause(string command, bool areDown) =>
         WithLeaderAsync([], async (cluster, leader) =>
         {
@@ -52,7 +52,7 @@ public sealed class AdvisedCommandTests
                 cluster.A, "`baton resume` lifts the pause; `baton failover`", command == "resume" ? command : $"{command} {leader}");
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Drain_removes_a_node_that_is_down() => WithLeaderAsync([], async (cluster, leader) =>
     {
         leader.Vanish(ForGood);
@@ -62,7 +62,7 @@ public sealed class AdvisedCommandTests
         Assert.DoesNotContain((await cluster.A.Client.TopologyAsync()).Nodes, node => node.NodeId == leader.Host);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Recovery_shows_a_replica_that_cannot_reach_its_leader() => WithLeaderAsync([], async (cluster, leader) =>
     {
         var follower = cluster.A.OtherThan(leader);
@@ -76,7 +76,7 @@ public sealed class AdvisedCommandTests
     });
 
     [Theory]
-    [InlineData(Channel)]
+    [ExtraData(Channel)]
     [InlineData("__metadata")]
     public Task Move_takes_a_channel_from_a_leader_that_does_not_open_it(string channel) => WithLeaderAsync([], async (cluster, leader) =>
     {
@@ -95,7 +95,7 @@ public sealed class AdvisedCommandTests
         Assert.True(leader.Leads(channel));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("rpo off")]
     [InlineData("detach b --gone")]
     public Task A_primary_under_RPO_0_goes_on_without_its_silent_secondary_and_its_queues(string command) => WithPairAsync(async cluster =>
@@ -107,7 +107,7 @@ public sealed class AdvisedCommandTests
         await FollowAsync(cluster.A, "`baton rpo off`", $"{command} --yes");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Promote_replaces_a_silent_primary_without_the_queues() => WithPairAsync(async cluster =>
     {
         cluster.B.StopQueues(areDown: true);
@@ -117,7 +117,7 @@ public sealed class AdvisedCommandTests
         await FollowAsync(cluster.B, "`baton promote --dry-run`", "promote --yes");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Detach_makes_a_read_only_copy_writable_although_its_source_is_gone() => WithPairAsync(async cluster =>
     {
         await cluster.ExpectAsync("detach b --read-only --yes -c a");
@@ -127,7 +127,7 @@ public sealed class AdvisedCommandTests
         await FollowAsync(cluster.B, "run `baton detach --cluster b`", "detach --yes");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Detach_keeps_a_replaced_primary() => WithPairAsync(async cluster =>
     {
         await cluster.Pair.SupersedeAsync();

@@ -18,7 +18,7 @@ public sealed class JobStatusTests
         Assert.True((await cluster.Operator.RunAsync("status")).Succeeded);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task No_job_is_a_problem_during_a_failover_or_a_promotion() => TestCluster.RunAsync(new() { Regions = 2 }, async cluster =>
     {
         await cluster.Operator.InsistAsync("attach b -c a --yes");

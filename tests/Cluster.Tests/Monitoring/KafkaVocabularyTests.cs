@@ -27,7 +27,7 @@ public sealed partial class KafkaVocabularyTests
     private static readonly ClusterPlan WithSnapshots =
         new() { Nodes = 2, Gateways = 1, Settings = [.. LogDamage.Settings, "Node:SnapshotEveryRecords=100"] };
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task No_text_shows_a_hashed_name_alone_through_a_failover_a_restart_and_a_deletion()
     {
         var texts = new List<string>();
@@ -93,7 +93,7 @@ public sealed partial class KafkaVocabularyTests
             Assert.StartsWith(detail, (await s.Http.TryAsync(command)).Problem?.Detail, StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_recreated_and_a_restored_topic_are_told_apart_also_with_every_node_down() =>
         TestCluster.RunAsync(KafkaScenario.Smallest, async cluster =>
         {
@@ -131,7 +131,7 @@ public sealed partial class KafkaVocabularyTests
         Assert.Equal(1, requests.Count);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Damage_is_reported_by_Kafkas_name_and_outlasts_the_leader_that_has_found_it() =>
         TestCluster.RunAsync(WithSnapshots, async cluster =>
         {

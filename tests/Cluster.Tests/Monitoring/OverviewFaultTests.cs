@@ -41,7 +41,7 @@ public sealed class OverviewFaultTests
         Assert.Null((await TopicAsync(s)).Partitions[0].SizeBytes);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_new_topic_has_a_minute_for_its_replicas_to_come_in_sync() => KafkaScenario.RunAsync(TwoNodes, async s =>
     {
         await s.Http.RunAsync(new CreateTopic("orders", 1, ReplicationFactor: 2));
@@ -57,7 +57,7 @@ public sealed class OverviewFaultTests
         Assert.Equal((1, null), (old.UnderReplicatedPartitions, old.StartingPartitions));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task After_a_failover_earlier_writes_are_unknown_and_later_ones_count() => KafkaScenario.RunAsync(TwoNodes, async s =>
     {
         await s.Http.RunAsync(new CreateTopic("orders", 1, ReplicationFactor: 2));

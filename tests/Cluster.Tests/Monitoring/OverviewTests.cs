@@ -75,7 +75,7 @@ public sealed class OverviewTests
         });
 
     [Theory]
-    [InlineData("classic", "Billing Service/../EU")]
+    [ExtraData("classic", "Billing Service/../EU")]
     [InlineData("consumer", "..")]
     public Task A_group_shows_its_members_partitions_and_Kafkas_offsets(string type, string name) => KafkaScenario.RunAsync(async s =>
     {

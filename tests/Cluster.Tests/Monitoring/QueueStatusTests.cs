@@ -44,7 +44,7 @@ public sealed class QueueStatusTests
             await cluster.ExpectAsync("status", 0, "All is well.");
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_check_during_an_outage_of_the_storage_leaves_no_dead_letter() => TestCluster.RunAsync(Plan, async cluster =>
     {
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));

@@ -13,7 +13,7 @@ public sealed class ScheduledSwitchoverTests
 {
     private static readonly TimeSpan Ahead = TimeSpan.FromSeconds(5);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task At_its_time_and_not_before_the_clusters_change_places() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         await ScheduleAsync(pair);

@@ -121,7 +121,7 @@ public sealed class VerifyTests
         Assert.Equal(@"orders - config retention.ms: not set on a, '[red]\u000A' on b", run.Rows[2]);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Damaged_records_are_located() => RunAsync(async () =>
     {
         await StartMirroringAsync();
@@ -196,7 +196,7 @@ public sealed class VerifyTests
         Assert.Equal((1, $"endOffset 22-{Gap + 20}, records 20-21"), (run.ExitCode, string.Join(", ", found)));
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_that_is_always_a_little_behind_moving_offsets_is_equal() => RunAsync(async () =>
     {
         await StartMirroringAsync();
@@ -237,7 +237,7 @@ public sealed class VerifyTests
         static bool HasRecords(HttpRequest request) => RangeOf(request).Through > 0;
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_that_the_patterns_leave_out_is_no_difference() => RunAsync(async () =>
     {
         await BatonAsync("topics create orders -c a", "attach b --exclude ord* -c a --yes");
@@ -248,7 +248,7 @@ public sealed class VerifyTests
         Assert.Contains("(all except ord*) leave out: orders", run.Output, StringComparison.Ordinal);
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task Many_differing_partitions_take_few_requests_each_and_few_lines() => RunAsync(async () =>
     {
         const int partitions = 100, narrowed = 32, requestsToNarrow = 6;

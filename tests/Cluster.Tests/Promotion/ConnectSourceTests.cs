@@ -10,7 +10,7 @@ public sealed class ConnectSourceTests
 {
     private const string Rows = "rows", Offsets = "connect-offsets";
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData($" --topic {Offsets}", "1 3")]
     [InlineData($" --topic {Rows}", "1 2 3")]
     [InlineData("", "1 2 3")]

@@ -17,7 +17,7 @@ public sealed class FirstCommitTests
 
     private static readonly TimeSpan AWhile = TimeSpan.FromSeconds(3);
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("", false)]
     [InlineData("", true)]
     [InlineData(" --keep-all", false)]
@@ -52,7 +52,7 @@ public sealed class FirstCommitTests
         Assert.Equal(-1, await OffsetAtBAsync(cluster, "cache"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_first_commit_while_the_link_was_down_still_arrives() => RunAsync(async cluster =>
     {
         var resume = await SyncTopicsTests.StallAsync(cluster.A, SyncTopicsTests.Metadata);

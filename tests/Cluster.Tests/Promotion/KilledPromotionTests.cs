@@ -113,7 +113,7 @@ public sealed class KilledPromotionTests
         await promotion.RepeatAndAssertAsync();
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task After_a_crash_beside_an_activity_the_next_attempt_takes_the_lock_and_ends_the_same() => ChannelPair.RunAsync(async pair =>
     {
         string[] activities = [nameof(PromoteChannels), nameof(CompletePromotion)];

@@ -17,7 +17,7 @@ public sealed class PrimaryOutageTests
     private static readonly ClusterPlan TwoNodes = Pair.Plan with { Nodes = 2 };
 
     [Theory]
-    [InlineData(false)]
+    [ExtraData(false)]
     [InlineData(true)]
     public Task A_replaced_primary_that_hears_nothing_leaves_the_clients_to_its_successor(bool isPaused) => RunAsync(TwoNodes, async pair =>
     {
@@ -75,8 +75,8 @@ public sealed class PrimaryOutageTests
     });
 
     [Theory]
-    [InlineData("off", "confirm-primary")]
-    [InlineData("0", "promote --take-back")]
+    [ExtraData("off", "confirm-primary")]
+    [ExtraData("0", "promote --take-back")]
     [InlineData("0", "detach b --gone")]
     public Task Each_command_that_status_names_ends_the_wait(string rpo, string command) => RunAsync(TwoNodes, async pair =>
     {
@@ -95,7 +95,7 @@ public sealed class PrimaryOutageTests
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [ExtraData(true)]
     public Task After_a_storage_outage_that_ended_its_nodes_it_waits_only_without_its_secondary(bool isSecondaryDown) =>
         RunAsync(Pair.Plan, async pair =>
         {
@@ -118,7 +118,7 @@ public sealed class PrimaryOutageTests
             await UntilWritesAsync(cluster);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Rpo_off_takes_its_precautions_and_does_not_end_the_wait() => RunAsync(Pair.Plan, async pair =>
     {
         await pair.Cluster.ExpectAsync("rpo 0 --yes -c a");
@@ -143,7 +143,7 @@ public sealed class PrimaryOutageTests
         await pair.Cluster.ExpectAsync("confirm-primary --yes -c b", 1, "Cluster a is the primary");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_witness_ends_the_wait() => RunAsync(Pair.Plan, async pair =>
     {
         await pair.SetWitnessAsync(TimeSpan.FromSeconds(10));

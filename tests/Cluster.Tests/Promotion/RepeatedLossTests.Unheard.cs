@@ -5,7 +5,7 @@ namespace Baton.Cluster.Tests.Promotion;
 /// <content>The survivor was down all the while, and has not heard that it was replaced.</content>
 public sealed partial class RepeatedLossTests
 {
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("off")]
     [InlineData("0")]
     public Task A_primary_that_never_heard_of_the_promotion_takes_its_place_back_and_keeps_it(string rpo) => RunAsync(async pair =>
@@ -43,7 +43,7 @@ public sealed partial class RepeatedLossTests
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [ExtraData(true)]
     public Task The_epoch_that_a_take_back_prints_lets_the_other_cluster_outrank_it(bool isSecondary) => RunAsync(async pair =>
     {
         var (cluster, a, b) = (pair.Cluster, pair.Primary, pair.Secondary);
@@ -101,7 +101,7 @@ public sealed partial class RepeatedLossTests
     });
 
     [Theory]
-    [InlineData(true)]
+    [ExtraData(true)]
     [InlineData(false)]
     public Task Both_clusters_report_the_split_brain_after_a_detach_and_either_can_be_kept(bool keepsPromoted) => RunAsync(async pair =>
     {

@@ -19,7 +19,7 @@ public sealed partial class RepeatedLossTests
 
     private long _highestLsn;
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task With_a_witness_each_region_is_lost_again_before_the_other_is_back_and_one_command_resumes_writes() => RunAsync(async pair =>
     {
         var (cluster, a, b) = (pair.Cluster, pair.Primary, pair.Secondary);
@@ -54,7 +54,7 @@ public sealed partial class RepeatedLossTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Without_a_witness_a_superseded_primary_is_promoted_and_its_successor_stops_when_it_is_back() => RunAsync(async pair =>
     {
         var (cluster, a, b) = (pair.Cluster, pair.Primary, pair.Secondary);
@@ -72,7 +72,7 @@ public sealed partial class RepeatedLossTests
         await FailBackAsync(primary: a, former: b);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task After_a_switchover_each_region_is_lost_in_turn_and_offsets_keep_rising() => RunAsync(async pair =>
     {
         var (cluster, a, b) = (pair.Cluster, pair.Primary, pair.Secondary);
@@ -92,7 +92,7 @@ public sealed partial class RepeatedLossTests
         await FailBackAsync(primary: b, former: a);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_listed_secondary_that_has_seen_its_primary_go_on_alone_waits_for_an_operator() => RunAsync(async pair =>
     {
         var (cluster, a, b) = (pair.Cluster, pair.Primary, pair.Secondary);
@@ -112,7 +112,7 @@ public sealed partial class RepeatedLossTests
         await FailBackAsync(primary: a, former: b);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_override_writes_the_witness_when_that_is_back_and_the_secondary_does_not_promote_itself() => RunAsync(async pair =>
     {
         var (cluster, a, b) = (pair.Cluster, pair.Primary, pair.Secondary);
@@ -171,7 +171,7 @@ public sealed partial class RepeatedLossTests
         await AttachAsync(primary: b, former: a, "--rotate-tokens");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task With_both_secrets_rotated_the_promoted_cluster_says_that_it_cannot_check_the_other() => RunAsync(async pair =>
     {
         var (cluster, a, b) = (pair.Cluster, pair.Primary, pair.Secondary);

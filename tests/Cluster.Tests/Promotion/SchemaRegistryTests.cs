@@ -11,7 +11,7 @@ public sealed class SchemaRegistryTests
 {
     private const string Topic = "_schemas", Choose = $"rpo 0 --topic {Topic}";
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false, "fee, amount")]
     [InlineData(true, "amount, fee")]
     public Task A_promotion_gives_a_cached_id_to_another_schema_unless_the_topic_has_RPO_0(bool isChosen, string readAs) =>

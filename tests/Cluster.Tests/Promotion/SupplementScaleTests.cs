@@ -47,7 +47,7 @@ public sealed class SupplementScaleTests
         Assert.Empty(await broadcasts.ListPlacesBeforeAsync(new CallbackPlace(long.MaxValue, 0), 10, default));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Of_80_channels_and_300_broadcasts_a_bounded_number_is_in_flight_and_few_rows_are_written() =>
         TestCluster.RunAsync(Plan with { Nodes = 2, Settings = [.. Plan.Settings, "Placement:LeaderPolicy=Spread"] }, async cluster =>
         {

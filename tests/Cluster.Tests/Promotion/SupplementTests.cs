@@ -13,7 +13,7 @@ namespace Baton.Cluster.Tests.Promotion;
 /// <summary>Half-delivered broadcasts at a promotion.</summary>
 public sealed class SupplementTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Without_incomplete_broadcasts_nothing_is_appended_also_for_fully_acked_and_tombstoned_ones() =>
         TwoChannels.SecondaryAsync(async a =>
         {
@@ -27,7 +27,7 @@ public sealed class SupplementTests
             Every.Item(await a.BroadcastRecordsAsync(), record => Assert.Equal(WalRecordType.AlterReplicateConfig, record.Type));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Broadcasts_are_appended_where_they_are_missing_under_their_own_ids_and_in_their_order() =>
         TwoChannels.SecondaryAsync(async a =>
         {

@@ -12,7 +12,7 @@ public sealed class SuspendedProtectionTests
     private const string Channel = "orders-0", Configuration = "api/replicate-configuration", Fetch = "POST /mirror/fetch";
 
     [Theory]
-    [InlineData(0, "RPO 0")]
+    [ExtraData(0, "RPO 0")]
     [InlineData(5000, "the lag limit of 5000 ms")]
     public Task A_failback_restores_the_limit(int maxLagMs, string words) => RunAsync(maxLagMs, async pair =>
     {
@@ -26,7 +26,7 @@ public sealed class SuspendedProtectionTests
         await AssertSettledAsync(pair, maxLagMs);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Writes_go_on_during_a_long_copy_and_the_limit_returns_by_itself() => RunAsync(0, async pair =>
     {
         var stall = await AttachStalledAsync(pair);
@@ -38,7 +38,7 @@ public sealed class SuspendedProtectionTests
         await AssertSettledAsync(pair, 0);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_limit_outlasts_a_second_promotion_during_the_failback() => RunAsync(0, async pair =>
     {
         await AttachStalledAsync(pair);
@@ -103,7 +103,7 @@ public sealed class SuspendedProtectionTests
         Assert.Null((await pair.Primary.MirrorAsync()).Witness);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_configuration_without_a_limit_gets_none_and_status_asks_for_a_decision() => RunAsync(0, async pair =>
     {
         var cluster = pair.Cluster;

@@ -10,7 +10,7 @@ public sealed class ToldRoleTests
 {
     [Theory]
     [InlineData(0, true)]
-    [InlineData(30, false)]
+    [ExtraData(30, false)]
     public Task It_disowns_a_secondary_only_while_it_is_fresh(int ageSeconds, bool disowns) => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;

@@ -38,7 +38,7 @@ public sealed class BudgetTests
     // A finished transfer breaks no bound, so each response is the one from before the last record.
     [Theory]
     [InlineData("MaxEntries=20", "entries_exceeded")]
-    [InlineData("MaxBytes=200", "bytes_exceeded")]
+    [ExtraData("MaxBytes=200", "bytes_exceeded")]
     public Task A_limit_on_what_is_transferred_counts_what_the_replica_reports(string setting, string violation) =>
         SessionScene.RunAsync([$"Recovery:{setting}"], async scene =>
         {

@@ -8,7 +8,7 @@ namespace Baton.Cluster.Tests.Recovery;
 /// <summary>Sessions that are ended from outside while one of their steps is in flight.</summary>
 public sealed class EndedSessionTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_new_term_or_process_ends_the_session_and_another_follows() => SessionScene.RunAsync(async scene =>
     {
         await AssertEndsAsync("epoch_advanced_to_3", async () =>
@@ -58,7 +58,7 @@ public sealed class EndedSessionTests
         await scene.AssertHasLogAsync();
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cancelled_session_ends_while_its_step_hangs_and_a_sweep_creates_another() => SessionScene.RunAsync(async scene =>
     {
         var (session, held) = await HoldCatchUpAsync(scene);

@@ -11,7 +11,7 @@ public sealed class FailedStepTests
 {
     private static readonly string[] Steps = ["connect", ReplicaStep.History, "handshake", "position", "truncate", "catch-up", "release"];
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_step_that_is_lost_or_unavailable_is_repeated_within_its_session() => SessionScene.RunAsync(async scene =>
     {
         await scene.WriteAsync(63);

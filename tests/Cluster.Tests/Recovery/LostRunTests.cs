@@ -13,7 +13,7 @@ namespace Baton.Cluster.Tests.Recovery;
 public sealed class LostRunTests
 {
     [Theory]
-    [InlineData(SessionKind.Reassign, true, 2)]
+    [ExtraData(SessionKind.Reassign, true, 2)]
     [InlineData(SessionKind.Rebuild, false, 3)]
     public Task An_attempt_that_is_lost_at_any_write_leaves_no_pin_and_the_replica_recovers(SessionKind kind, bool takesEffect, int step) =>
         SessionScene.RunAsync(async scene =>
@@ -34,7 +34,7 @@ public sealed class LostRunTests
             Assert.Contains(await scene.Channel.EventsAsync(scene.Node), e => e is { Event: "session_invalidated", Detail: "run_lost" });
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Activities_that_each_run_twice_log_each_event_once() => SessionScene.RunAsync(async scene =>
     {
         await scene.WriteAsync(63);
@@ -74,7 +74,7 @@ public sealed class LostRunTests
         await scene.AssertSettledAsync();
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Storage_that_fails_every_fourth_call_only_delays_a_recovery() => SessionScene.RunAsync(async scene =>
     {
         var region = scene.Cluster.A;

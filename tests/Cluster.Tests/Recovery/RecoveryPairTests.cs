@@ -20,7 +20,7 @@ public sealed class RecoveryPairTests
 {
     private const string BulkRoute = "POST /replicas/steps";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Many_replicas_take_one_orchestration_for_each_pair_and_fewer_calls_than_half_their_number() =>
         TestCluster.RunAsync(SessionScene.Plan with { Nodes = 3 }, async cluster =>
         {

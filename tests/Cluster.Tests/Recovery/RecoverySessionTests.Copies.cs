@@ -37,7 +37,7 @@ public sealed partial class RecoverySessionTests
     // An empty channel, and one of a single batch that a snapshot covers.
     [Theory]
     [InlineData(0)]
-    [InlineData(1_000)]
+    [ExtraData(1_000)]
     public Task An_ordered_session_of_any_kind_ends_in_sync_if_the_replica_lacks_nothing(int records) => RunAsync(async channel =>
     {
         var last = await channel.WriteAsync(records);
@@ -73,7 +73,7 @@ public sealed partial class RecoverySessionTests
         }
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task Replicas_on_a_disk_that_holds_less_than_a_batch_of_each_get_in_sync_after_a_failover_a_restart_and_a_rebuild()
     {
         const long BudgetBytes = 1024 * 1024;
@@ -113,7 +113,7 @@ public sealed partial class RecoverySessionTests
         });
     }
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task Replicas_follow_under_load_while_a_node_is_killed_and_returns_and_another_leaves() =>
         TestCluster.RunAsync(Plan, async cluster =>
         {

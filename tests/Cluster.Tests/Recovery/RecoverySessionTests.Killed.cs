@@ -14,7 +14,7 @@ public sealed partial class RecoverySessionTests
     // The control plane learns of a node's death by the next step of the session or by the node's join, whichever comes first.
     [Theory]
     [InlineData(true, "^session_invalidated: epoch_advanced_to_")]
-    [InlineData(false, "^(session_invalidated: endpoint_changed|catchup_progress_failed|completion_rejected)")]
+    [ExtraData(false, "^(session_invalidated: endpoint_changed|catchup_progress_failed|completion_rejected)")]
     public Task A_catch_up_whose_leader_or_node_dies_ends_and_another_session_follows(bool ofLeader, string ending) =>
         RunAsync(async channel =>
         {

@@ -18,7 +18,7 @@ public sealed partial class RecoverySessionTests
         Settings = ["Placement:LeaderPolicy=Spread", "Placement:AutoRebalance=false", $"Node:SnapshotEveryRecords={SnapshotEvery}"],
     };
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Every_replica_of_a_new_channel_becomes_in_sync_without_a_session() => RunAsync(async channel =>
     {
         var last = await channel.WriteAsync(20);
@@ -31,7 +31,7 @@ public sealed partial class RecoverySessionTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_failover_takes_no_surviving_replica_out_of_sync() => RunAsync(async channel =>
     {
         for (var failover = 0; failover < 2; failover++)
@@ -54,7 +54,7 @@ public sealed partial class RecoverySessionTests
         Assert.DoesNotContain(channel.Cluster.A.Engine.InstanceIds, id => id.StartsWith("recovery-", StringComparison.Ordinal));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_replica_that_is_cut_off_while_no_sweep_runs_is_out_of_sync_until_it_follows_again() => RunAsync(async channel =>
     {
         var (cluster, leader, node) = (channel.Cluster, await channel.LeaderAsync(), (await channel.ReplicasAsync())[0]);
@@ -68,7 +68,7 @@ public sealed partial class RecoverySessionTests
         await channel.UntilInSyncAsync();
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_replica_that_missed_thousands_of_records_has_them_when_it_is_in_sync() => RunAsync(async channel =>
     {
         await channel.UntilFollowedAsync(await channel.WriteAsync(10));
@@ -78,7 +78,7 @@ public sealed partial class RecoverySessionTests
         Assert.DoesNotContain(events, e => e.Event is "truncation_recorded" or "rebuild_source_selected");
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(0)]
     [InlineData(5_000)]
     public Task A_replica_with_records_that_the_log_lacks_is_truncated_and_fetches_what_follows(int writtenMeanwhile) =>
@@ -125,7 +125,7 @@ public sealed partial class RecoverySessionTests
         "Wal:MaxSegmentBlocks=3",
         "Wal:RetainMs=0");
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_replica_with_nothing_in_common_gets_the_whole_log_if_there_is_no_snapshot() => RunAsync(async channel =>
     {
         var last = await channel.WriteAsync(40);

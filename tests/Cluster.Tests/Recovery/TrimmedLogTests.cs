@@ -22,7 +22,7 @@ public sealed class TrimmedLogTests
         ("trimmed", TrimAsync),
     ];
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Each_kind_of_session_ends_in_sync_on_any_log_also_while_it_gets_records_and_snapshots() =>
         SessionScene.RunAsync(Trimming, async first =>
         {

@@ -7,8 +7,8 @@ namespace Baton.Cluster.Tests.Repair;
 /// <para>
 /// Each case starts from a copy of the scene's storage, with or without the nodes' disks, in which one blob or row is deleted, cut short or
 /// partly zeroed. <c>baton repair --yes</c> must succeed, and lose only what it names. The nightly run tries about 900 cases, and the gate
-/// one for each harm to each kind of blob or row. A pair is damaged at either cluster, and must lose nothing. The gate tries only its
-/// journals and its metadata's segments.
+/// two for each kind of blob or row. A pair is damaged at either cluster, and must lose nothing. The gate tries only its journals and its
+/// metadata's segments.
 /// </para>
 /// </summary>
 public sealed class DamageSweepTests(ITestOutputHelper output)
@@ -17,10 +17,10 @@ public sealed class DamageSweepTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(false, Harm.Delete)]
-    [InlineData(false, Harm.CutEnd)]
-    [InlineData(false, Harm.Zero)]
-    [InlineData(true, Harm.Delete)]
-    [InlineData(true, Harm.CutEnd)]
+    [ExtraData(false, Harm.CutEnd)]
+    [ExtraData(false, Harm.Zero)]
+    [ExtraData(true, Harm.Delete)]
+    [ExtraData(true, Harm.CutEnd)]
     [InlineData(true, Harm.Zero)]
     public async Task After_a_repair_the_cluster_serves_and_has_lost_only_what_was_named(bool hasTableJournal, Harm harm)
     {
@@ -32,7 +32,7 @@ public sealed class DamageSweepTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(Mirroring.RpoZero, false, Harm.Delete)]
-    [InlineData(Mirroring.Asynchronous, false, Harm.Zero)]
+    [ExtraData(Mirroring.Asynchronous, false, Harm.Zero)]
     [InlineData(Mirroring.RpoZero, true, Harm.CutEnd)]
     [ExtraData(Mirroring.Asynchronous, false, Harm.Delete)]
     [ExtraData(Mirroring.RpoZero, false, Harm.Zero)]
@@ -50,7 +50,7 @@ public sealed class DamageSweepTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(5)]
-    [InlineData(9)]
+    [ExtraData(9)]
     public async Task A_topic_can_be_restored_to_a_time_at_which_its_log_now_has_a_gap(int segmentLsn)
     {
         var scene = await DamageScene.CrashAsync(hasTableJournal: true);

@@ -5,7 +5,7 @@ public sealed class LargeRepairTests
     // The count includes the attempts to open the damaged logs, since a journal as young as this has no checkpoint.
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [ExtraData(true)]
     public async Task More_partitions_need_no_more_passes_over_the_journal(bool losesDirectory)
     {
         var few = new LargeRepairRun(partitions: 10, TimeSpan.FromSeconds(20), losesDirectory);

@@ -90,7 +90,7 @@ public sealed class LostJournalTests
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [ExtraData(true)]
     public Task Times_before_a_loss_can_be_restored_and_the_refusal_of_lost_ones_names_the_damage(bool hasTransactions) =>
         RunAsync(async cluster =>
         {

@@ -14,11 +14,11 @@ public sealed class LostRowTests
     private const string Directory = "__journals/directory";
 
     [Theory]
-    [InlineData(Directory, true)]
-    [InlineData(Directory, false)]
+    [ExtraData(Directory, true)]
+    [ExtraData(Directory, false)]
     [InlineData("orders-0/manifest", true)]
-    [InlineData("late-0/manifest", false)]
-    [InlineData("__metadata/manifest", true)]
+    [ExtraData("late-0/manifest", false)]
+    [ExtraData("__metadata/manifest", true)]
     [InlineData("__metadata/manifest", false)]
     public Task A_row_that_is_lost_under_running_nodes_costs_no_record(string row, bool isDeleted) =>
         RunAsync(hasTableJournal: false, async (cluster, scene) =>
@@ -44,7 +44,7 @@ public sealed class LostRowTests
             await cluster.A.Client.AppendAsync("new-0", "first");
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(Directory)]
     [InlineData("orders-0/manifest")]
     [InlineData("late-0/manifest")]
@@ -105,7 +105,7 @@ public sealed class LostRowTests
             cluster => cluster.ExpectAsync("repair --yes", 1, "`baton wal dump --json`"));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task The_state_in_the_journal_stands_in_for_a_snapshot_and_its_copy()
     {
         var scene = await CrashAsync(hasTableJournal: false);

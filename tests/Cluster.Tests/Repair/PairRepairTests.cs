@@ -35,7 +35,7 @@ public sealed class PairRepairTests
         });
 
     [Theory]
-    [InlineData(true)]
+    [ExtraData(true)]
     [InlineData(false)]
     public Task A_repair_refuses_until_the_secondary_is_back(bool hasRpoZero) => RunAsync(hasRpoZero, async pair =>
     {
@@ -70,7 +70,7 @@ public sealed class PairRepairTests
             await pair.Cluster.ExpectEventuallyAsync("status -c a");
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_damaged_primary_that_was_replaced_is_repaired_and_fails_back() => RunAsync(hasRpoZero: true, async pair =>
     {
         await pair.Cluster.A.CrashAndLoseAsync(Journals);
@@ -84,7 +84,7 @@ public sealed class PairRepairTests
         await AssertWholeAsync(pair);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(Journals)]
     [InlineData("a-ch0")]
     public Task A_new_pair_switches_over_after_the_loss_of_its_configuration_record(string lost) => Pair.RunAsync(Pair.Plan, async pair =>
@@ -101,7 +101,7 @@ public sealed class PairRepairTests
     });
 
     [Theory]
-    [InlineData(Journals)]
+    [ExtraData(Journals)]
     [InlineData("a-ch0")]
     public Task A_channel_without_a_topic_gets_its_messages_back_from_the_secondary(string lost) => Pair.RunAsync(Pair.Plan, async pair =>
     {
@@ -126,7 +126,7 @@ public sealed class PairRepairTests
         Assert.Equal("first large large between committed last next", texts.Replace(large, "large", StringComparison.Ordinal));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_channel_without_a_topic_waits_for_a_slow_secondary() => RunWithPlainMessagesAsync(async pair =>
     {
         await pair.Cluster.A.CrashAndLoseAsync("a-ch0");
@@ -160,7 +160,7 @@ public sealed class PairRepairTests
             Assert.Equal("first second", await pair.Primary.TextsAsync("a-ch0"));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_repair_without_the_secondary_still_takes_its_copy_if_it_responds() => RunWithPlainMessagesAsync(async pair =>
     {
         await pair.Cluster.A.CrashAndLoseAsync("a-ch0");
@@ -201,7 +201,7 @@ public sealed class PairRepairTests
         Assert.Equal("first committed unflushed", await pair.Primary.TextsAsync(await pair.Primary.ChannelOfAsync("late")));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_second_repair_does_not_wait_for_the_metadata_once_for_each_partition() => RunAsync(hasRpoZero: false, async pair =>
     {
         await pair.Cluster.ExpectAsync("topics create wide --partitions 40 -c a");

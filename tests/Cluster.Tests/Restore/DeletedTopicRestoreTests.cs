@@ -15,7 +15,7 @@ public sealed class DeletedTopicRestoreTests
     private const string Skip = "POST /restore/skip";
     private const int Used = 10;
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_undo_of_a_replacement_reuses_no_offset_and_can_be_pasted_twice() => RunAsync(async cluster =>
     {
         var orders = await Orders.CreateAsync(cluster);
@@ -65,7 +65,7 @@ public sealed class DeletedTopicRestoreTests
         Assert.Equal($"0:a 1:b 2:c {offset}:new", await orders.ReadAsync(target));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_that_was_deleted_after_a_restore_is_no_repeat_of_it() => RunAsync(async cluster =>
     {
         var orders = await RecreateAsync(cluster);
@@ -92,7 +92,7 @@ public sealed class DeletedTopicRestoreTests
         await cluster.ExpectAsync($"topics restore orders --id {replaced} --replace --dry-run", 0, "about 4 messages");
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(null)]
     [InlineData("kept")]
     public Task The_http_route_skips_the_offsets_of_a_topic_that_has_lost_the_name_before(string? newName) => RunAsync(async cluster =>
@@ -109,7 +109,7 @@ public sealed class DeletedTopicRestoreTests
         Assert.Equal(Used, await orders.AssertRestoredAsync("orders", Used));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Producers_wait_for_the_skip_while_other_topics_are_created() => RunAsync(async cluster =>
     {
         var orders = await RecreateAsync(cluster);
@@ -164,7 +164,7 @@ public sealed class DeletedTopicRestoreTests
             await cluster.EventuallyAsync("it has ended", async () => await orders.ReadAsync("orders") == expected);
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task The_skip_survives_a_kill_before_and_after_each_step(bool killsMetadataLeader) =>
@@ -194,7 +194,7 @@ public sealed class DeletedTopicRestoreTests
             return wasInterrupted;
         }));
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(null, false)]
     [InlineData(null, true)]
     [InlineData("rpo 0", true)]
@@ -212,7 +212,7 @@ public sealed class DeletedTopicRestoreTests
         await orders.AssertRestoredAsync("orders", Used);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(null)]
     [InlineData("rpo 0")]
     public Task Before_the_skip_the_pair_is_not_equal_and_a_promotion_leaves_a_large_gap(string? rpo) =>

@@ -14,7 +14,7 @@ public sealed class DeletedTopicUndoTests
 {
     [Theory]
     [InlineData("", "orders")]
-    [InlineData(" --as Old", "Old")]
+    [ExtraData(" --as Old", "Old")]
     public Task It_is_listed_and_its_undo_deletes_the_topic_until_that_is_undone(string options, string target) => RunAsync(async cluster =>
     {
         var orders = await Orders.CreateAsync(cluster);
@@ -69,9 +69,9 @@ public sealed class DeletedTopicUndoTests
         });
 
     [Theory]
-    [InlineData(false, false, "orders")]
-    [InlineData(true, false, "taken")]
-    [InlineData(true, true, "orders")]
+    [ExtraData(false, false, "orders")]
+    [ExtraData(true, false, "taken")]
+    [ExtraData(true, true, "orders")]
     [InlineData(false, true, "taken")]
     public Task It_is_undone_after_a_promotion_or_a_failback(bool hasRpoZero, bool failsBack, string target) =>
         Pair.RunAsync(Pair.Plan, async pair =>

@@ -16,7 +16,7 @@ public sealed class InterruptedRestoreTests
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [ExtraData(true)]
     public Task A_restore_survives_a_kill_after_any_step(bool killsControlPlane) =>
         StepPoint.SweepAsync(step => StepPoint.RunAsync(new() { Nodes = 2, Gateways = 1 }, step, async cluster =>
         {
@@ -56,7 +56,7 @@ public sealed class InterruptedRestoreTests
         Assert.Equal(3, await calls.RunAsync("step", _ => Task.FromResult(3), default));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_restore_outlasts_failing_steps_and_its_window() => TestCluster.RunAsync(KafkaScenario.Smallest, async cluster =>
     {
         var orders = await Orders.CreateAndSpoilAsync(cluster, "file.delete.delay.ms=20000");

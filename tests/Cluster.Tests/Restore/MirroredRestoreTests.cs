@@ -11,11 +11,11 @@ public sealed class MirroredRestoreTests
 {
     [Theory]
     [InlineData("", null)]
-    [InlineData("", "rpo 0")]
-    [InlineData("", "rpo 0 --topic orders")]
-    [InlineData("--include orders", null)]
-    [InlineData("--include orders", "rpo 0")]
-    [InlineData("--exclude _*", null)]
+    [ExtraData("", "rpo 0")]
+    [ExtraData("", "rpo 0 --topic orders")]
+    [ExtraData("--include orders", null)]
+    [ExtraData("--include orders", "rpo 0")]
+    [ExtraData("--exclude _*", null)]
     public Task A_finished_replacement_survives_the_loss_of_the_primary(string filter, string? rpo) =>
         TestCluster.RunAsync(Pair.Plan, async cluster =>
         {
@@ -32,12 +32,12 @@ public sealed class MirroredRestoreTests
         });
 
     [Theory]
-    [InlineData("copy", "before", true)]
+    [ExtraData("copy", "before", true)]
     [InlineData("skip", "before", false)]
     [InlineData("copied", "orders", true)]
-    [InlineData("copy", "orders", false)]
-    [InlineData("skip", "orders", true)]
-    [InlineData("skip", "orders", false)]
+    [ExtraData("copy", "orders", false)]
+    [ExtraData("skip", "orders", true)]
+    [ExtraData("skip", "orders", false)]
     public Task A_change_of_the_primary_leaves_a_restore_done_or_not_begun(string step, string target, bool isForced) =>
         Pair.RunAsync(Pair.Plan, async pair =>
         {
@@ -109,7 +109,7 @@ public sealed class MirroredRestoreTests
         Assert.Equal("a b c", await cluster.B.Client.TextsAsync("orders-0"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_restore_continues_without_a_secondary_that_is_down_and_says_so() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var orders = await Orders.CreateAndSpoilAsync(pair.Cluster);
@@ -122,7 +122,7 @@ public sealed class MirroredRestoreTests
         await pair.Cluster.Operator.InsistAsync("verify a b");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_copy_of_an_excluded_topic_stays_in_its_region() => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         await cluster.Pair.AttachAsync("--exclude orders");

@@ -19,7 +19,7 @@ public sealed class RemnantErasureTests
     private static readonly string[] Table = ["cleanup.policy=compact", "max.compaction.lag.ms=120000"];
     private static readonly string CopyChannel = $"{KafkaNames.TopicOf($"{RestoreRun.StagingPrefix}orders")}-0";
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("a")]
     [InlineData("b")]
     public Task One_command_erases_a_deleted_topic_on_both_clusters_and_can_be_repeated(string asked) =>
@@ -134,7 +134,7 @@ public sealed class RemnantErasureTests
         await cluster.ExpectAsync("topics restore orders -c b");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_deadline_erases_a_replaced_topic_on_both_clusters() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;
@@ -151,7 +151,7 @@ public sealed class RemnantErasureTests
     });
 
     [Theory]
-    [InlineData(false)]
+    [ExtraData(false)]
     [InlineData(true)]
     public Task A_deleted_table_stays_restorable_until_a_replaced_value_in_it_is_due(bool hasReplacedValue) => RunAsync(async cluster =>
     {

@@ -142,7 +142,7 @@ public sealed class RestoreByIdTests
         await app.AssertExactAsync(4);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_sends_a_cancellation_to_the_primary() => InPairAsync(async pair =>
     {
         var (app, at) = await Counter.CreateAsync(pair.Cluster);
@@ -171,7 +171,7 @@ public sealed class RestoreByIdTests
         Assert.Contains("baton topics restore --undo restore-", promotion, StringComparison.Ordinal);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("copied", 4, "log out")]
     [InlineData("skip", 2, "log out")]
     [InlineData("skip", 2, "in log out")]
@@ -194,7 +194,7 @@ public sealed class RestoreByIdTests
         bool HasSwapped() => primary.Service<MetadataCopy>().State.Restores is [{ IsBeforeSwap: false }];
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("log out")]
     [InlineData("in log out")]
     public Task A_promoted_secondary_prints_and_runs_the_whole_undo(string topics) => InPairAsync(async pair =>

@@ -20,7 +20,7 @@ public sealed class RestoreRaceTests
 
     private static readonly RestoreAction.Abandon Cancellation = new(RestoreState.Cancelled, "An operator has ended it.");
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cancellation_just_before_the_swap_wins() => RunAsync(async undo =>
     {
         var before = undo.TopicId;
@@ -84,7 +84,7 @@ public sealed class RestoreRaceTests
             Assert.Equal(again.Epoch + 1, undo.State.Groups[joined.GroupId].Modern!.Epoch);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_commit_of_a_named_group_just_before_the_swap_must_reach_the_secondary_first() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var undo = await Undo.AfterRestoreAsync(pair.Cluster);

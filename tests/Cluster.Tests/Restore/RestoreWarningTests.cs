@@ -12,7 +12,7 @@ public sealed class RestoreWarningTests
 {
     private static readonly string[] Table = ["cleanup.policy=compact", "max.compaction.lag.ms=60000"];
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("log out", "add --group app")]
     [InlineData("log --group app", "also write out")]
     [InlineData("in", "also write log, out")]
@@ -110,7 +110,7 @@ public sealed class RestoreWarningTests
         await cluster.ExpectAsync(orders.Restore("--replace"), 0, "deletes its restored messages");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_timelines_copy_has_no_part_of_the_name_and_warns_of_patterns() => RunAsync(async cluster =>
     {
         await Orders.CreateAndSpoilAsync(cluster);
@@ -133,7 +133,7 @@ public sealed class RestoreWarningTests
         Assert.Contains("No group had offsets in this topic then.", plan, StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_promoted_secondary_names_the_older_moment_of_its_cut() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;

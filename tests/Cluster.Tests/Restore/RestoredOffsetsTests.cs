@@ -19,7 +19,7 @@ public sealed class RestoredOffsetsTests
     /// <summary>A changelog after compaction: a minute's worth of time ticks, in more than one write.</summary>
     private const long Batches = 30_000, BatchOffsets = 2_000, End = Batches * BatchOffsets;
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_second_restore_of_a_sparse_topic_has_all_that_was_written_since_the_first() =>
         TestCluster.RunAsync(KafkaScenario.Smallest, async cluster =>
         {
@@ -37,7 +37,7 @@ public sealed class RestoredOffsetsTests
             Assert.Equal(((2 * Batches) + 1, offset), (messages.Count, messages[^1].Offset));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_import_of_a_sparse_topic_neither_waits_nor_goes_ahead() => Move.RunAsync(async move =>
     {
         await CreateSparseAsync(move.Source);
@@ -50,7 +50,7 @@ public sealed class RestoredOffsetsTests
         Assert.InRange((move.Cluster.Test.GetUtcNow() - began).TotalSeconds, 0, 10);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_write_without_reserved_time_is_put_off_until_it_fits() => KafkaScenario.RunAsync(async scenario =>
     {
         var topic = await ImportedTopic.CreateAsync(scenario.Http);
@@ -81,7 +81,7 @@ public sealed class RestoredOffsetsTests
             }));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Lag_counts_neither_a_copied_promotions_gap_nor_skipped_offsets() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var (cluster, orders) = (pair.Cluster, await Orders.CreateAsync(pair.Cluster));

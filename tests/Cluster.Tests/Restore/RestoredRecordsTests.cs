@@ -13,7 +13,7 @@ public sealed class RestoredRecordsTests
 {
     private static readonly TimeSpan CleanupTime = TimeSpan.FromSeconds(60);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Aborted_and_open_transactions_stay_hidden_and_later_messages_return() => RunAsync([], async cluster =>
     {
         var orders = await Orders.CreateAsync(cluster);
@@ -86,7 +86,7 @@ public sealed class RestoredRecordsTests
                 .ConvertAll(message => (message.Offset, message.Key, message.Value.Length));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_copy_that_is_seconds_old_opens_from_its_state_after_the_swap() => RunAsync([], async cluster =>
     {
         var orders = await Orders.CreateAsync(cluster);
@@ -140,7 +140,7 @@ public sealed class RestoredRecordsTests
         Assert.Equal($"0:a 1:b 2:c {offset}:new", await orders.ReadAsync("at-a"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cluster_that_never_got_the_records_of_a_time_refuses_that_time() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var (cluster, orders) = (pair.Cluster, await Orders.CreateAsync(pair.Cluster));
@@ -155,7 +155,7 @@ public sealed class RestoredRecordsTests
         await cluster.ExpectAsync($"topics restore orders --at {at} --as before -c b", 1, "earliest");
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("Wal:RetainRemovedMs=10000")]
     [InlineData("Wal:RetainDeletedMs=10000")]
     [InlineData("Node:MaxCleanupDelayMs=0")]
@@ -170,7 +170,7 @@ public sealed class RestoredRecordsTests
         Assert.Equal((6, false), (log.FirstLsn, log.Removals.Kept.HasValue));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_overrides_the_window_and_a_running_restore_extends_it() => RunAsync(["Wal:RetainRemovedMs=0"], async cluster =>
     {
         var orders = await Orders.CreateAsync(cluster, "file.delete.delay.ms=90000");
@@ -185,7 +185,7 @@ public sealed class RestoredRecordsTests
         await cluster.ExpectEventuallyAsync(orders.Restore("--as late --dry-run"), 1, "earliest");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_paged_log_with_more_expired_segments_than_one_row_takes_returns_whole() =>
         RunAsync(["Node:MaxCleanupDelayMs=0", "Wal:RetainRemovedMs=3600000", "Node:CleanupIntervalMs=500"], async cluster =>
         {

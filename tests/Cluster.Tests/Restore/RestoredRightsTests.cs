@@ -26,7 +26,7 @@ public sealed class RestoredRightsTests
     ];
 
     [Theory]
-    [InlineData(true, "before")]
+    [ExtraData(true, "before")]
     [InlineData(false, "Before")]
     public Task A_copy_is_denied_like_its_original_and_the_printed_grant_opens_it(bool hasTime, string copy) =>
         KafkaScenario.RunAsync(async s =>
@@ -45,7 +45,7 @@ public sealed class RestoredRightsTests
 
     [Theory]
     [InlineData(true)]
-    [InlineData(false)]
+    [ExtraData(false)]
     public Task A_gateway_that_has_not_heard_of_the_new_acls_does_not_serve_the_copy(bool hasTime) => KafkaScenario.RunAsync(async s =>
     {
         var (_, restore) = await PrepareAsync(s.Cluster, hasTime, "before");
@@ -58,7 +58,7 @@ public sealed class RestoredRightsTests
         Assert.Equal(KafkaError.TopicAuthorizationFailed, await FetchAsync(analyst, "before"));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(true)]
     [InlineData(false)]
     public Task The_secondary_denies_the_copy_too(bool hasTime) => Pair.RunAsync(Pair.Plan, async pair =>

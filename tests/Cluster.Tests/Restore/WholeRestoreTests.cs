@@ -21,7 +21,7 @@ public sealed class WholeRestoreTests
 {
     private const string All = "orders pay state";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_commit_behind_an_open_transaction_returns_whole_and_the_open_one_not_at_all() => RunAsync(async (cluster, orders, at) =>
     {
         var preview = await cluster.ExpectAsync($"topics restore {All} --at {at} --replace --dry-run", 0, "that were open then: slow");
@@ -33,7 +33,7 @@ public sealed class WholeRestoreTests
         Assert.Equal(3, (await cluster.ExpectAsync("timeline")).Split("Undo: baton topics restore").Length - 1);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task One_topic_returns_whole_too_and_the_option_that_asks_for_that_changes_nothing() => RunAsync(async (cluster, orders, at) =>
     {
         await cluster.ExpectAsync($"topics restore pay --at {at} --replace --yes");
@@ -75,7 +75,7 @@ public sealed class WholeRestoreTests
         await cluster.ExpectAsync($"topics restore pay state --at {at} --replace --dry-run", 0, "add --group billing");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_named_group_returns_in_its_input_once_it_has_stopped_and_only_once() => RunAsync(async (cluster, orders, at) =>
     {
         var command = $"topics restore pay state --group billing --at {at} --replace --yes";
@@ -97,7 +97,7 @@ public sealed class WholeRestoreTests
         Assert.Equal(2, (await restarted.FetchOffsetsAsync([input]))[0]);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_request_that_overlaps_an_earlier_one_is_restored_whole_and_says_so() => RunAsync(async (cluster, orders, at) =>
     {
         await cluster.ExpectAsync($"topics restore pay --at {at} --replace --yes");
@@ -109,7 +109,7 @@ public sealed class WholeRestoreTests
         await AssertRestoredAsync(orders);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task No_topic_is_replaced_if_the_last_cannot_be_copied() => RunAsync(async (cluster, orders, at) =>
     {
         var (before, copies) = (await orders.ReadAsync("pay"), 0);
@@ -170,7 +170,7 @@ public sealed class WholeRestoreTests
         await cluster.EventuallyAsync("both have ended", async () => await orders.ReadAsync("receipts") == "1:unrelated");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_transaction_fails_if_a_deleted_topic_replaces_one_of_its_topics() => RunAsync(async (cluster, orders, _) =>
     {
         await orders.Primary.RunAsync(new DeleteTopic("pay"), new CreateTopic("pay", 1));
@@ -205,7 +205,7 @@ public sealed class WholeRestoreTests
         Assert.Null(plan.CheckCopy(end));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_plan_of_the_previous_release_that_ends_before_an_open_transaction_is_copied() => RunAsync(async (cluster, orders, _) =>
     {
         Tap.Rewrite<PastPartition>(
@@ -218,7 +218,7 @@ public sealed class WholeRestoreTests
         Assert.Equal("0:slow 1:quick", await orders.ReadAsync("copy"));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(null)]
     [InlineData("copy")]
     [InlineData("skip")]

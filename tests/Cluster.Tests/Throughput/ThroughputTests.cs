@@ -8,7 +8,7 @@ namespace Baton.Cluster.Tests.Throughput;
 /// <summary>Times here are virtual, and come from <see cref="AzureLimits"/>.</summary>
 public sealed class ThroughputTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Each_of_three_nodes_writes_nearly_as_fast_as_one_blob_and_a_kill_loses_nothing()
     {
         var run = new ThroughputRun(Nodes: 3, TimeSpan.FromSeconds(3));
@@ -20,8 +20,8 @@ public sealed class ThroughputTests
         Assert.InRange(run.Failover.TotalSeconds, 0.1, 2);
     }
 
-    [Theory]
-    [ExtraData(false)]
+    [Theory, Tier(Tier.Nightly)]
+    [InlineData(false)]
     [InlineData(true)]
     public async Task A_pair_writes_nearly_as_fast_as_one_cluster_and_a_promotion_loses_only_what_its_RPO_allows(bool hasRpoZero)
     {

@@ -13,7 +13,7 @@ namespace Baton.Cluster.Tests.Commands.Deploy;
 /// <summary><c>baton deploy</c> creates, updates and takes over a pair.</summary>
 public sealed class DeployCommandTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_example_file_gives_a_protected_pair_with_one_azd_up_for_each_cluster() => RunAsync(async s =>
     {
         s.Operator.Typed = "deploy\n";
@@ -98,7 +98,7 @@ public sealed class DeployCommandTests
         await s.AssertStopsAsync($"{A} is in the subscription {AzureStandIn.SubscriptionId}");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_secondary_is_upgraded_first_also_after_a_switchover() => DeployedAsync(async s =>
     {
         RunOldControlPlanes(s);
@@ -115,7 +115,7 @@ public sealed class DeployCommandTests
         await s.AssertProtectedAsync("b");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Certificates_are_renewed_when_they_are_due() => DeployedAsync(async s =>
     {
         s.Templates.AgeCertificate(A, "node-certificate");
@@ -154,7 +154,7 @@ public sealed class DeployCommandTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_change_of_the_file_updates_only_what_it_concerns() => DeployedAsync(async s =>
     {
         s.Cluster.Network.Balance("kafka-b.example.com", [s.Cluster.B.Gateways[0].Host]);
@@ -219,7 +219,7 @@ public sealed class DeployCommandTests
         await s.AssertProtectedAsync("a");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_single_cluster_with_data_becomes_the_primary_even_as_the_files_second() => RunAsync(async s =>
     {
         await s.ByHandAsync(B, "westus2", "BATON_LEADER_POLICY=Spread");
@@ -263,7 +263,7 @@ public sealed class DeployCommandTests
         Assert.Contains("`baton resume --cluster a`", output, StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_profile_of_another_deployment_with_the_same_id_stays() => RunAsync(async s =>
     {
         File.WriteAllText(s.Operator.ProfilesFile, """{ "clusters": { "a": { "controlPlane": "http://production.test" } } }""");

@@ -14,8 +14,8 @@ public sealed class KilledDeployTests
 
     [Theory]
     [InlineData(Create)]
-    [InlineData(Update)]
-    [InlineData(RebuildA)]
+    [ExtraData(Update)]
+    [ExtraData(RebuildA)]
     [ExtraData(RebuildB)]
     public Task A_job_ends_well_although_each_run_is_killed_at_the_next_point(string job) => RunAsync(async s =>
     {

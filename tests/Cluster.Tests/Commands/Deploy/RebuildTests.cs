@@ -67,7 +67,7 @@ public sealed class RebuildTests
     });
 
     [Theory]
-    [InlineData(false)]
+    [ExtraData(false)]
     [InlineData(true)]
     public Task A_former_primary_is_attached_only_if_it_has_nothing_to_salvage(bool hasLostRecord) => RunAsync(async s =>
     {
@@ -108,7 +108,7 @@ public sealed class RebuildTests
         await s.AssertStopsAsync("`baton attach b --cluster a`");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_deleted_name_is_rebuilt_and_a_deleted_witness_once_the_operator_has_overridden_it() => DeployedAsync(async s =>
     {
         s.Azure.DeleteGroup(WitnessEnvironment);

@@ -44,7 +44,7 @@ public sealed class CutoverTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cutover_follows_a_source_that_has_purged_and_grown_and_its_dry_run_changes_nothing() => RunAsync(async move =>
     {
         const string Warning = @"Warning: Orders-0: .*deleted offsets 10 to 14\b";
@@ -93,7 +93,7 @@ public sealed class CutoverTests
         Assert.Equal(6, (await move.CommittedAsync("new", Topic)).Offset);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cutover_does_not_wait_for_offsets_in_other_topics() => RunAsync(async move =>
     {
         await move.Admin.CreateTopicAsync("other", 1);

@@ -57,7 +57,7 @@ public sealed class PreviewTests
         await move.Cluster.ExpectAsync($"import acls {options}", 2, "the ACL Describe on the cluster");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_write_between_two_reads_of_the_end_is_no_open_transaction() => Move.RunAsync(async move =>
     {
         await move.Admin.CreateTopicAsync(Topic, 1);
@@ -74,7 +74,7 @@ public sealed class PreviewTests
         Assert.DoesNotContain("transaction is open", preview.Output, StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_replication_factor_is_copied() => Move.RunAsync(async move =>
     {
         await move.Source.Client.RunAsync(new CreateTopic(Topic, 1, ReplicationFactor: 2));

@@ -129,7 +129,7 @@ public sealed class CommandTableTests
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_grant_in_a_refusal_makes_the_command_succeed() => LoginScene.RunAsync(async s =>
     {
         await SetUpAsync(s);

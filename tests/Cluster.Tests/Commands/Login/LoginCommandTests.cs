@@ -109,7 +109,7 @@ public sealed class LoginCommandTests
         Assert.Empty(s.FilesWith(token));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_long_command_renews_its_token_and_outlasts_a_short_outage_of_the_issuer() => RunAsync(async s =>
     {
         await s.Cluster.ExpectAsync("topics create t");
@@ -169,9 +169,9 @@ public sealed class LoginCommandTests
     });
 
     [Theory]
-    [InlineData("--read --topic mine --group billing", "--to-earliest")]
+    [ExtraData("--read --topic mine --group billing", "--to-earliest")]
     [InlineData("--read --topic mine --group billing", "--as-of 2s")]
-    [InlineData("--read --group billing", "--to-earliest")]
+    [ExtraData("--read --group billing", "--to-earliest")]
     public Task A_reset_of_all_topics_is_refused_if_it_would_leave_out_hidden_ones(string rights, string target) => RunAsync(async s =>
     {
         foreach (var topic in (string[])["mine", "secret"])
@@ -191,7 +191,7 @@ public sealed class LoginCommandTests
         await s.ExpectAsync($"groups reset billing {target} --yes", 0, "Reset 2 offsets");
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("logs-2026", null)]
     [InlineData("logs-2026:0", null)]
     [InlineData("logs-2026-0", "--acl allow:Describe:Topic:Prefixed:logs-2026")]
@@ -217,7 +217,7 @@ public sealed class LoginCommandTests
 
     [Theory]
     [InlineData("reset billing --to-latest")]
-    [InlineData("delete-offsets billing")]
+    [ExtraData("delete-offsets billing")]
     public Task A_hidden_topic_is_not_taken_for_a_partition_of_another(string command) => RunAsync(async s =>
     {
         await s.Cluster.ExpectAsync("topics create orders --partitions 2");
@@ -266,7 +266,7 @@ public sealed class LoginCommandTests
         Every.Item(verifiers, v => Assert.Equal("", v.Salt + v.Current.StoredKey + v.Current.ServerKey));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_refusal_by_a_deny_suggests_no_grant() => RunAsync(async s =>
     {
         await s.Cluster.ExpectAsync("topics create t");
@@ -277,7 +277,7 @@ public sealed class LoginCommandTests
         Assert.DoesNotContain("users grant", refused.Output, StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Topics_and_groups_work_while_the_control_plane_is_down() => RunAsync(async s =>
     {
         await s.Cluster.ExpectAsync("topics create t");

@@ -11,7 +11,7 @@ public sealed class PairLoginTests
     private const string Both = $"login {GatewayA} {GatewayB}", Planes = $"--url {PlaneA} --url {PlaneB}";
     private const string Reader = "Baton.ControlPlane.Read", Operator = "Baton.ControlPlane.Operate";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Changes_go_to_the_primary_and_reads_stay_without_any_right_on_the_cluster() => RunAsync(2, async s =>
     {
         await LogInAsync(s);
@@ -59,7 +59,7 @@ public sealed class PairLoginTests
         await s.ExpectAsync("topics tail t", 0, "hello");
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(GatewayA, GatewayB)]
     [InlineData(GatewayB, GatewayA)]
     public Task A_login_needs_the_primary_to_accept_its_password_and_only_warns_of_the_other(string first, string second) =>
@@ -93,7 +93,7 @@ public sealed class PairLoginTests
         await s.ExpectAsync("topics produce t again", 0, "runs with --cluster a.");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cluster_of_the_same_id_in_another_pair_is_not_taken_for_the_successor() => RunAsync(2, async s =>
     {
         await LogInAsync(s);
@@ -105,7 +105,7 @@ public sealed class PairLoginTests
         await s.ExpectAsync("topics produce t hello", 2, "unreachable");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_token_reads_and_promotes_at_the_control_plane_by_its_roles() => RunAsync(2, async s =>
     {
         s.Person.Credential = new SignedInUser(s.Issuer, "ann", Reader);

@@ -27,7 +27,7 @@ public sealed class ControlBatchTests
             Assert.Equal((3, version), await FetchControlAsync(reader, topic, offset: 1));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Only_an_end_that_the_connection_has_listed_moves_its_position() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t");

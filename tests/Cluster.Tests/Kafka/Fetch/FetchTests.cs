@@ -18,7 +18,7 @@ public sealed class FetchTests
 
     private static readonly string[] Budget = [$"Gateway:MaxAnswerBytesInFlight={BudgetBytes}"];
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task One_active_partition_of_a_hundred_moves_as_few_bytes_as_one_of_five_in_any_order() => KafkaScenario.RunAsync(async s =>
     {
         var bytes = 0;
@@ -69,7 +69,7 @@ public sealed class FetchTests
         Assert.Equal([1, 2], fetched.Select(partition => partition.HighWatermark));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_fetch_with_records_of_one_leader_does_not_report_an_old_end_of_another() => WithTwoLeadersAsync(async (s, _) =>
     {
         await s.Client.ReadAsync(FetchOf(0, At(1)));
@@ -79,7 +79,7 @@ public sealed class FetchTests
         Assert.Equal([1, 1], (await s.Client.ReadAsync(FetchOf(LongMs, At(0), At(1)))).Select(partition => partition.HighWatermark));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_waiting_fetch_follows_a_new_link_and_a_new_leader() => WithTwoLeadersAsync(async (s, other) =>
     {
         using var consumer = await s.ConnectAsync();
@@ -101,7 +101,7 @@ public sealed class FetchTests
         Assert.False((await fetching)[0].Records.IsEmpty);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Idle_fetches_hold_no_memory_and_a_batch_that_wakes_them_all_stays_within_the_budget() =>
         KafkaScenario.RunAsync(Budget, async s =>
         {
@@ -135,7 +135,7 @@ public sealed class FetchTests
             }
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_consumer_that_does_not_read_holds_one_response_and_delays_nobody() => KafkaScenario.RunAsync(Budget, async s =>
     {
         var batch = Large(900_000);

@@ -47,7 +47,7 @@ public sealed class StalledConsumerTests
         Assert.Equal(0, s.Gateway.Service<AnswerMemory>().TakenBytes);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_consumer_that_is_behind_gets_full_responses_again() => RunAsync(async s =>
     {
         await ErrorsOfAsync(Enumerable.Range(0, 20).Select(_ => s.Client.WriteAsync(Large(3_000), 1)));
@@ -59,7 +59,7 @@ public sealed class StalledConsumerTests
         Assert.Equal(20, BatchesOf((await s.Client.ReadAsync(FetchOf(0, At(1))))[0]).Count);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_consumer_that_reads_slowly_gets_its_response_while_another_waits_for_memory() => RunAsync(async s =>
     {
         var memory = s.Gateway.Service<AnswerMemory>();

@@ -15,7 +15,7 @@ public sealed class OutageAdmissionTests
     private static readonly string[] Topics = [.. Enumerable.Range(0, 6).Select(n => $"pay{n}"), "tax"];
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Chosen_topics_without_their_secondary_delay_neither_another_topic_nor_one_that_is_no_longer_chosen() =>
         Pair.RunAsync(Pair.Plan with { Settings = Budget }, async pair =>
         {

@@ -19,7 +19,7 @@ public sealed class OverloadTests
     /// <summary>Longer than every timeout of the gateway's own.</summary>
     private static readonly TimeSpan Slow = TimeSpan.FromSeconds(25);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_batch_that_a_leader_has_taken_is_neither_failed_nor_sent_again_while_a_sibling_advances() =>
         KafkaScenario.RunAsync(async s =>
         {
@@ -49,7 +49,7 @@ public sealed class OverloadTests
         Assert.Equal(1, sent.Count);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_batch_that_has_waited_at_a_slow_leader_survives_that_leaders_death() =>
         KafkaScenario.RunAsync(KafkaScenario.Smallest with { Nodes = 2 }, async s =>
         {
@@ -67,8 +67,8 @@ public sealed class OverloadTests
 
     [Theory]
     [InlineData("reset")]
-    [InlineData("killed")]
-    [InlineData("frozen")]
+    [ExtraData("killed")]
+    [ExtraData("frozen")]
     public Task A_wait_at_a_leader_that_first_refused_the_batch_does_not_use_up_the_hold(string fault) =>
         KafkaScenario.RunAsync(KafkaScenario.Smallest with { Nodes = 2 }, async s =>
         {
@@ -88,7 +88,7 @@ public sealed class OverloadTests
             Assert.Equal([0], await s.WrittenAsync());
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_full_leader_is_retried_until_the_deadline() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t");
@@ -98,7 +98,7 @@ public sealed class OverloadTests
         Assert.Equal(None, (await s.Client.WriteAsync(Plain())).Error);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_batch_that_waits_for_a_slow_secondary_is_sent_once_and_reported() => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         await cluster.Operator.InsistAsync("topics create t -c a");
@@ -119,7 +119,7 @@ public sealed class OverloadTests
     });
 
     [Theory]
-    [InlineData("Kafka:MaxBatchesInFlight=4", 100, "batches_in_flight")]
+    [ExtraData("Kafka:MaxBatchesInFlight=4", 100, "batches_in_flight")]
     [InlineData("Kafka:MaxBatchBytesInFlight=1048576", 300_000, "batch_bytes_in_flight")]
     public Task At_a_budget_producers_wait_while_another_topic_goes_on_and_the_status_names_it(string setting, int bytes, string budget) =>
         KafkaScenario.RunAsync([setting], async s =>

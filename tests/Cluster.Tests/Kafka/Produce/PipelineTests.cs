@@ -19,7 +19,7 @@ public sealed class PipelineTests
 
     private static Task Never => new TaskCompletionSource().Task;
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Hundreds_of_batches_reach_the_node_on_one_link_before_the_first_response() => KafkaScenario.RunAsync(Patient, async s =>
     {
         foreach (var (topic, partitions, batches) in new[] { ("one", 1, KafkaBatch.MaxInFlightOfGateway), ("many", 32, 512) })
@@ -58,7 +58,7 @@ public sealed class PipelineTests
             Assert.Contains("closed", queue.ReportsOf(s.Gateway)[0].Reason, StringComparison.Ordinal);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_leader_that_does_not_respond_to_batches_is_left_when_the_route_changes_and_is_not_reported() =>
         KafkaScenario.RunAsync(Patient with { Nodes = 2 }, async s =>
         {
@@ -90,7 +90,7 @@ public sealed class PipelineTests
         Assert.Equal(Enumerable.Range(0, 40).Select(i => i / 2L), await offsets);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Another_node_at_the_leaders_address_gets_no_batch_and_the_leader_is_reported() => KafkaScenario.RunAsync(Patient, async s =>
     {
         await s.CreateTopicAsync("t");

@@ -41,7 +41,7 @@ public sealed class ProducerSpreadTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_setting_wins_and_an_IP_address_has_one_id() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("wide", Partitions);
@@ -63,7 +63,7 @@ public sealed class ProducerSpreadTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_unpaced_cluster_that_responds_quickly_shows_one_id() => KafkaScenario.RunAsync(Unpaced, async s =>
     {
         await s.CreateTopicAsync("wide", Partitions);
@@ -74,7 +74,7 @@ public sealed class ProducerSpreadTests
         Assert.Equal(1, await BrokersAsync(client));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_unpaced_cluster_spreads_a_producer_with_a_backlog_and_keeps_its_order() => KafkaScenario.RunAsync(Unpaced, async s =>
     {
         await s.CreateTopicAsync("wide", Partitions);

@@ -48,7 +48,7 @@ public sealed class RepeatMatrixTests
         await AssertExactAsync(writers, s.Cluster.A);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(-1)]
     [InlineData(1)]
     [InlineData(0)]

@@ -15,7 +15,7 @@ public sealed class RepeatTests
     /// <summary>It cannot overtake, so it gets a partition's sequence error without a retry first.</summary>
     private static readonly ClientOptions OneInFlight = new() { Software = "sarama" };
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Each_successor_of_a_killed_or_stopped_leader_tells_a_retry_from_other_records() =>
         KafkaScenario.RunAsync(KafkaScenario.Smallest with { Nodes = 2 }, async s =>
         {
@@ -45,7 +45,7 @@ public sealed class RepeatTests
             Assert.Equal([0, 1, 2, 3], await s.WrittenAsync());
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_promoted_secondary_tells_a_retry_from_other_records() => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         await cluster.Operator.InsistAsync("topics create t -c a");
@@ -59,7 +59,7 @@ public sealed class RepeatTests
         await AssertRemembersAsync(after, 0);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_batch_is_remembered_when_its_records_are_deleted() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t");
@@ -72,7 +72,7 @@ public sealed class RepeatTests
         await AssertRemembersAsync(s.Client, 0);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_keeps_its_producers_through_every_restore() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t");

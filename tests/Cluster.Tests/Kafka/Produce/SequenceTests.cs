@@ -92,7 +92,7 @@ public sealed class SequenceTests
             }
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_forgotten_producer_continues_at_once_on_its_connection_but_cannot_overtake_a_batch_on_another() =>
         KafkaScenario.RunAsync(ForgetsSoon, async s =>
         {
@@ -104,7 +104,7 @@ public sealed class SequenceTests
             Assert.Equal([KafkaError.RequestTimedOut, KafkaError.None, KafkaError.None], await InTurnAsync(client, 1, [2, 1, 2]));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_client_that_was_sent_to_another_cluster_and_returns_with_later_sequences_gets_no_fatal_error() =>
         TestCluster.RunAsync(Pair.Plan, async cluster =>
         {
@@ -141,7 +141,7 @@ public sealed class SequenceTests
             Assert.Equal([0, 2], await s.WrittenAsync());
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_batch_does_not_start_its_producer_in_a_recreated_topic_while_the_one_before_it_may_still_be_retried() =>
         KafkaScenario.RunAsync(async s =>
         {

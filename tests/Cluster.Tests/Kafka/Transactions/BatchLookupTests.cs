@@ -30,7 +30,7 @@ public sealed class BatchLookupTests
         Assert.NotEqual(0, attempts.Requests.Select(attempt => attempt.Header.TxnId).Distinct().Single());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Pipelined_batches_keep_their_order_however_the_lookups_complete() => KafkaScenario.RunAsync(Patient, async s =>
     {
         int[][] orders = [[2, 1, 0], [0, 2, 1], [1, 0, 2]];

@@ -20,7 +20,7 @@ public sealed class AgedTakeoverTests
 
     private static readonly ClusterPlan Plan = new() { Nodes = 2, Gateways = 1, Settings = ["Replicas:RetainBytes=262144"] };
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_takeover_of_100_old_partitions_reads_at_most_1_MiB_with_the_calls_of_young_ones()
     {
         var young = await TakeOverAsync(new LogHistory(Messages: 275, TimeSpan.FromMinutes(3)));
@@ -37,7 +37,7 @@ public sealed class AgedTakeoverTests
 
     [Theory]
     [InlineData(1)]
-    [InlineData(BytesPerSecond)]
+    [ExtraData(BytesPerSecond)]
     public Task After_three_years_5000_such_states_fit_the_standby(int bytesPerSecond) => TestCluster.RunAsync(Plan, async cluster =>
     {
         var topic = await AgedTopic.CreateAsync(cluster, HistoryOf(LogHistory.ThreeYears, bytesPerSecond), replicas: 2);

@@ -18,7 +18,7 @@ public sealed class HugePartitionTests
 
     private static readonly LogHistory Pebibyte = LogHistory.OfSize(1L << 50, LogHistory.ThreeYears, NearlyFullSegment);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_pebibyte_takes_writes_pages_fails_over_and_expires() => TestCluster.RunAsync(Plan with { Nodes = 2 }, async cluster =>
     {
         AgedTopic topic = null!;
@@ -48,7 +48,7 @@ public sealed class HugePartitionTests
         await cluster.ExpectEventuallyAsync("status");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task An_offset_or_a_time_in_a_pebibyte_takes_at_most_three_more_calls_than_in_a_young_log()
     {
         var young = await MostCallsAsync(LogHistory.OfSize(0, TimeSpan.FromMinutes(3), NearlyFullSegment));
@@ -60,7 +60,7 @@ public sealed class HugePartitionTests
     }
 
     // As at full size, a segment takes four snapshots.
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Paging_adds_at_most_2_percent_to_the_billed_writes_of_a_sweep_after_every_snapshot() => TestCluster.RunAsync(
         Plan with { Settings = ["Node:SnapshotEveryRecords=100", "Wal:MaxSegmentBlocks=5"] },
         async cluster =>
@@ -89,7 +89,7 @@ public sealed class HugePartitionTests
     public Task A_released_manifest_is_converted() =>
         ConvertAsync(LogHistory.OfSize(200 * GiB, LogHistory.Week) with { Layout = ManifestLayout.Flat });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_full_row_takes_flushes_until_it_is_converted() =>
         ConvertAsync(LogHistory.OfSize(20_000 * GiB, LogHistory.ThreeYears) with { Layout = ManifestLayout.FullRow });
 

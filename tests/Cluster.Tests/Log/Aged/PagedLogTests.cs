@@ -31,8 +31,8 @@ public sealed class PagedLogTests
     };
 
     [Theory]
-    [InlineData("time")]
-    [InlineData("bytes")]
+    [ExtraData("time")]
+    [ExtraData("bytes")]
     [InlineData("DeleteRecords")]
     public Task The_start_moves_into_a_page_and_everything_below_it_is_erased(string by) => RunAsync(Plan, async topic =>
     {
@@ -118,7 +118,7 @@ public sealed class PagedLogTests
         await topic.Cluster.ExpectEventuallyAsync("status");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_new_secondary_mirrors_it_from_the_start() => RunAsync(Pair.Plan, async topic =>
     {
         await topic.Cluster.Pair.AttachAndVerifyAsync();

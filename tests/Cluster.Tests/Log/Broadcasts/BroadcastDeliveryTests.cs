@@ -50,7 +50,7 @@ public sealed class BroadcastDeliveryTests
             Task SweepAsync() => a.ControlPlane.Service<OrphanSweep>().RunAsync(a.Engine, default);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_broadcast_that_is_being_stored_when_the_app_stops_is_started_all_the_same() => TwoChannels.StandaloneAsync(async a =>
     {
         await a.UntilIdleAsync();
@@ -73,7 +73,7 @@ public sealed class BroadcastDeliveryTests
         await AssertDeliveredAsync(a, 21);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Two_broadcasts_on_one_exclusive_key_serialise() => TwoChannels.StandaloneAsync(async a =>
     {
         var release = Hold(a, request => request.BroadcastId == 21);

@@ -68,7 +68,7 @@ public sealed class ImportWriteTests
         await topic.AssertHasAsync(0, 33, 0, 1, 15, 29, 30, 32);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task One_write_takes_a_full_body_of_tiny_batches() => KafkaScenario.RunAsync(async scenario =>
     {
         var topic = await CreateAsync(scenario.Http);
@@ -125,7 +125,7 @@ public sealed class ImportWriteTests
         await topic.AssertHasAsync(2 * Far, 2 * Far);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_import_continues_when_its_leader_is_killed_with_writes_in_flight() => TestCluster.RunAsync(new(), async cluster =>
     {
         var topic = await CreateAsync(cluster.A.Client);
@@ -143,7 +143,7 @@ public sealed class ImportWriteTests
         await topic.AssertHasAsync(0, 50, 2, 12, 22, 32, 42);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_leader_that_has_missed_the_cutover_accepts_no_import_and_rejects_no_producer_for_good() =>
         TestCluster.RunAsync(new() { Nodes = 2, Gateways = 1 }, async cluster =>
         {

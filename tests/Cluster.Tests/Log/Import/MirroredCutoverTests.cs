@@ -30,7 +30,7 @@ public sealed class MirroredCutoverTests
         await move.ExpectAsync("abort --dry-run");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_secondary_follows_a_start_that_has_overtaken_the_import() => RunAsync(async move =>
     {
         await move.WriteAsync(Topic, 0, 5);
@@ -43,7 +43,7 @@ public sealed class MirroredCutoverTests
         await AssertWholeAsync(move, count: 2);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cutover_times_out_while_the_secondary_lacks_records_and_a_repeat_continues() => RunAsync(async move =>
     {
         const string reason = "cluster b has not confirmed .*records of orders-0";
@@ -61,7 +61,7 @@ public sealed class MirroredCutoverTests
         await AssertWholeAsync(move, count: 12);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cutover_waits_until_the_secondary_has_the_offsets_of_the_groups() => RunAsync(async move =>
     {
         Tap.Reject(move.Target.Nodes[0], "POST /mirror/metadata", 503);
@@ -69,7 +69,7 @@ public sealed class MirroredCutoverTests
         await KillWaitingCutoverAsync(move, "the configs and group offsets of orders");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_primary_accepts_no_write_while_the_secondary_may_take_the_topic_for_importing() => RunAsync(async move =>
     {
         WithholdEndOfImport(move);
@@ -113,7 +113,7 @@ public sealed class MirroredCutoverTests
         Move.Check(await cutover.Result, 1, "no topic was cut over", "the source is still being written to");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_import_ends_without_a_lost_secondary_once_that_is_detached() => RunAsync(async move =>
     {
         move.Cluster.B.KillForNow();
@@ -126,7 +126,7 @@ public sealed class MirroredCutoverTests
         Assert.Equal(KafkaError.None, await move.TryWriteToTargetAsync(Topic));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_that_is_not_mirrored_waits_for_no_secondary() => RunAsync(
         async move =>
         {
@@ -135,7 +135,7 @@ public sealed class MirroredCutoverTests
         },
         $"--exclude {Topic}");
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_that_is_always_seconds_behind_lets_a_cutover_finish() => RunAsync(async move =>
     {
         await move.Cluster.Pair.Primary.RunAsync(new CreateTopic("busy", 1, 1));

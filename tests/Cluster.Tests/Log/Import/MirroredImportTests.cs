@@ -11,7 +11,7 @@ public sealed class MirroredImportTests
 {
     private const long Far = 1L << 40;
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task An_import_is_mirrored_and_continues_after_a_switchover(bool isSynchronous) => Pair.RunAsync(Pair.Plan, async pair =>
@@ -37,7 +37,7 @@ public sealed class MirroredImportTests
         Assert.Equal((2 * Far) + 10, (await pair.Primary.AppendAsync("t-0", "mine")).LastLsn);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_forced_promotion_stops_an_import_and_a_new_one_has_the_right_offsets() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         await (await CreateAsync(pair.Primary)).WriteAsync(0, 1, Batch([0]));

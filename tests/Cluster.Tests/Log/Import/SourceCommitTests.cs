@@ -14,7 +14,7 @@ public sealed class SourceCommitTests
     private const string Topic = "Output", Sink = "sink-0-7", Cutover = "cutover --yes --quiet-time 2";
     private const KafkaError Continues = KafkaError.ProducerFenced, Stops = KafkaError.InvalidProducerIdMapping;
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_sink_continues_only_after_the_cutover_and_ends_no_later_transaction_of_its_id() => RunAsync(async move =>
     {
         await move.ExpectAsync($"{Cutover} --dry-run");
@@ -46,7 +46,7 @@ public sealed class SourceCommitTests
         Assert.Equal(Continues, await CommitAsync(move));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Ignored_writes_without_a_transaction_do_not_stop_the_sink() => RunAsync(async move =>
     {
         var cutover = move.Start($"{Cutover} --ignore-writes");
@@ -57,7 +57,7 @@ public sealed class SourceCommitTests
         Assert.Equal(Continues, await CommitAsync(move));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(true)]
     [InlineData(false)]
     public Task The_result_of_a_cutover_holds_after_a_switchover_and_a_promotion(bool isClean) => RunAsync(
@@ -82,7 +82,7 @@ public sealed class SourceCommitTests
         },
         Pair.Plan with { Regions = 3 });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Kafka_tools_neither_see_nor_remove_the_result() => RunAsync(async move =>
     {
         const sbyte topicType = 2;

@@ -63,7 +63,7 @@ public sealed class BinaryDataTests
     [Theory]
     [InlineData("000001a2e0000007", 1_799_054_426_119)]
     [InlineData("0000000001000000", 16_777_216)]
-    [InlineData("fffffffe", -2)]
+    [ExtraData("fffffffe", -2)]
     [InlineData("1267", 4711)]
     public Task An_integer_has_no_schema_id_and_its_number_finds_it(string hex, long number) => KafkaScenario.RunAsync(async s =>
     {

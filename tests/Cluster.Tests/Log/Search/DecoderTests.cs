@@ -67,7 +67,7 @@ public sealed class DecoderTests
     [InlineData("{'type':'missing'}", "", "schema cannot be used")]
     public void Bad_Avro_gives_the_bytes_and_a_reason(string schema, string hex, string reason) => AssertFails("AVRO", schema, hex, reason);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public void A_schema_that_doubles_at_each_level_is_stopped()
     {
         var records = Enumerable.Range(1, 5_000).Select(level =>
@@ -172,7 +172,7 @@ public sealed class DecoderTests
 
     [Theory]
     [InlineData("message M { int32 = ", 1, "line 1")]
-    [InlineData("message M { ", 4_999, "schema cannot be used")]
+    [ExtraData("message M { ", 4_999, "schema cannot be used")]
     [InlineData("message M { ", 80_000, "too many declarations")]
     public void A_bad_proto_file_gives_a_reason(string text, int times, string reason) =>
         AssertFails("PROTOBUF", string.Concat(Enumerable.Repeat(text, times)), "00", reason);

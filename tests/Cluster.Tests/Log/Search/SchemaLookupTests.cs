@@ -34,7 +34,7 @@ public sealed class SchemaLookupTests
     [Theory]
     [InlineData(RegistryKind.Confluent, "t-value", ":.test:other-value", "First")]
     [InlineData(RegistryKind.OlderConfluent, "t-value", ":.test:other-value", "First")]
-    [InlineData(RegistryKind.Confluent, "t-value", ":.test:t-value", null)]
+    [ExtraData(RegistryKind.Confluent, "t-value", ":.test:t-value", null)]
     [InlineData(RegistryKind.OlderConfluent, ":.prod:t-value", ":.test:t-value", null)]
     [InlineData(RegistryKind.Confluent, "First", ":.test:Second", null)]
     [InlineData(RegistryKind.OlderConfluent, "First", ":.test:Second", null)]

@@ -65,7 +65,7 @@ public sealed class SearchTests
         await s.Cluster.ExpectAsync(again, 1, "start the search again");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cursor_survives_a_failover_and_a_promotion() => Pair.RunAsync(Pair.Plan with { Nodes = 2 }, async pair =>
     {
         var (cluster, found, cursor) = (pair.Cluster, new List<string>(), (string?)null);
@@ -132,9 +132,9 @@ public sealed class SearchTests
 
     [Theory]
     [InlineData(1, 10)]
-    [InlineData(7, 10)]
+    [ExtraData(7, 10)]
     [InlineData(1_000, 10)]
-    [InlineData(1_000, 300_000)]
+    [ExtraData(1_000, 300_000)]
     public Task A_backward_search_gives_each_message_once_and_the_newest_first(int max, int bytes) => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t", 3);
@@ -232,7 +232,7 @@ public sealed class SearchTests
         Every.Item(await Task.WhenAll(searches), page => Assert.Equal(["a"], TextsOf(page)));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_search_needs_the_right_to_read() => KafkaScenario.RunAsync(async s =>
     {
         await s.Cluster.ExpectAsync("topics produce t a");

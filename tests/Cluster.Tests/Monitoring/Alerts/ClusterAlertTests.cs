@@ -17,7 +17,7 @@ public sealed class ClusterAlertTests
 
     private static readonly ClusterPlan Plan = new() { Nodes = 1, Gateways = 1 };
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(QueueNames.Urgent)]
     [ExtraData(QueueNames.Routine)]
     [ExtraData(Durable)]
@@ -36,7 +36,7 @@ public sealed class ClusterAlertTests
             Assert.Empty(monitor.Firing(cluster.A));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_control_plane_may_miss_one_run_of_its_timer_and_is_an_alert_when_it_stays_down() =>
         AzureMonitor.RunAsync(Plan, async (cluster, monitor) =>
         {
@@ -49,7 +49,7 @@ public sealed class ClusterAlertTests
             Assert.Equal([AzureMonitor.ControlPlane], monitor.Firing(cluster.A));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_abandoned_group_is_an_alert_until_it_is_deleted_and_one_that_has_read_everything_is_none() =>
         AzureMonitor.RunAsync(Plan, async (cluster, monitor) =>
         {
@@ -90,7 +90,7 @@ public sealed class ClusterAlertTests
             monitor.Firing(cluster.A).Where(alert => alert != "job-failing").Order(StringComparer.Ordinal));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Without_an_exporter_the_timer_starts_no_probe() => TestCluster.RunAsync(Plan, async cluster =>
     {
         await cluster.AdvanceAsync(TimeSpan.FromMinutes(5.5));

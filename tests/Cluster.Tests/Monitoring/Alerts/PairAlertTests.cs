@@ -10,7 +10,7 @@ public sealed class PairAlertTests
 {
     private static readonly string[] Unprotected = [AzureMonitor.Unprotected];
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_protected_pair_of_trial_clusters_is_quiet_also_if_nodes_fail_during_a_check() => AzureMonitor.RunAsync(
         Pair.Plan with { Nodes = 2, Settings = ["Wal:LowLatency=true"] },
         async (cluster, monitor) =>
@@ -33,7 +33,7 @@ public sealed class PairAlertTests
             Every.Item(cluster.Regions, region => Assert.Empty(monitor.Firing(region)));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Both_clusters_report_a_witness_that_they_cannot_reach() => AzureMonitor.RunAsync(Pair.Plan, async (cluster, monitor) =>
     {
         await ProtectAsync(cluster);
@@ -89,7 +89,7 @@ public sealed class PairAlertTests
             Every.Item(cluster.Regions, region => Assert.Empty(monitor.Firing(region)));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_former_primary_that_is_not_attached_again_is_an_alert() => AzureMonitor.RunAsync(Pair.Plan, async (cluster, monitor) =>
     {
         await cluster.Pair.AttachAsync();
@@ -99,7 +99,7 @@ public sealed class PairAlertTests
         Every.Item(cluster.Regions, region => Assert.Equal(Unprotected, monitor.Firing(region)));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cluster_that_was_deployed_for_a_pair_and_is_not_attached_is_an_alert() =>
         AzureMonitor.RunAsync(Pair.Plan with { Regions = 1, Settings = ["Cluster:Paired=true"] }, async (cluster, monitor) =>
         {

@@ -15,7 +15,7 @@ public sealed class CopyReaderTests
 
     private static readonly ClientOptions Reader = new() { ClientId = $"{CopyReaders.ClientId}-0" };
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task It_sees_only_the_secondary_and_reads_new_records_up_to_its_end() => ReadAsync(async (cluster, atA, reader) =>
     {
         Assert.Equal(KafkaError.None, await atA.ProduceAsync(Topic));
@@ -24,7 +24,7 @@ public sealed class CopyReaderTests
         await AssertReadsAloneAsync(reader, end: 2);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task It_keeps_reading_while_the_primary_is_lost() => ReadAsync(async (cluster, _, reader) =>
     {
         cluster.A.Lose(Long, isSilent: true);
@@ -34,7 +34,7 @@ public sealed class CopyReaderTests
         await AssertGroupIsItsOwnAsync(reader);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Nothing_that_it_sends_changes_either_cluster() => ReadAsync(async (cluster, atA, reader) =>
     {
         await AssertGroupIsItsOwnAsync(reader);
@@ -52,7 +52,7 @@ public sealed class CopyReaderTests
     public Task Beyond_the_end_of_the_copy_it_waits_and_is_not_reset() => ReadAsync(async (_, _, reader) =>
         Assert.Equal(KafkaError.None, (await reader.FetchAsync(Topic, offset: 5))[0].Error));
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task It_stays_out_of_the_real_group_when_its_cluster_becomes_the_primary(bool isForced) =>
@@ -68,7 +68,7 @@ public sealed class CopyReaderTests
             await AssertGroupIsUnchangedAsync(atB);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_superseded_cluster_sends_it_to_the_primary() => ReadAsync(async (cluster, _, _) =>
     {
         await cluster.Pair.SupersedeAsync();
@@ -78,7 +78,7 @@ public sealed class CopyReaderTests
         Assert.Equal(NotLeader, (await reader.FetchAsync(Topic))[0].Error);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_import_is_still_sent_from_a_secondary_to_its_primary() => ReadAsync(async (_, _, client) =>
     {
         client.ClientId = CopyReaders.ImportClientId;

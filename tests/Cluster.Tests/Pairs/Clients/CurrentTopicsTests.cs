@@ -31,7 +31,7 @@ public sealed class CurrentTopicsTests
             Assert.Equal(expected, await DescribeAsync(idle, All));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_gateway_that_has_missed_a_change_gives_an_error_for_that_topic_alone() => RunAloneAsync(async (cluster, busy, idle) =>
     {
         var (node, gateway) = (cluster.A.Nodes[0], cluster.A.Gateways[1]);
@@ -44,7 +44,7 @@ public sealed class CurrentTopicsTests
         Assert.Null(await idle.TryCallAsync<MetadataResponse>(All));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_gateway_that_is_cut_off_from_its_cluster_describes_no_topic() => RunAloneAsync(async (cluster, busy, idle) =>
     {
         var host = cluster.A.Gateways[1].Host;
@@ -55,7 +55,7 @@ public sealed class CurrentTopicsTests
         Assert.Equal([KafkaError.LeaderNotAvailable], await idle.ErrorsAsync(new MetadataRequest([new(Topic)], false)));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("behind")]
     [InlineData("read-only")]
     [InlineData("superseded")]
@@ -92,7 +92,7 @@ public sealed class CurrentTopicsTests
         Assert.DoesNotContain(deleted?.Topics ?? [], topic => topic.Error == KafkaError.None);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_that_is_not_mirrored_is_described_as_at_the_primary_and_created_there() =>
         RunAsync(async (cluster, atA, atB) =>
         {
@@ -107,7 +107,7 @@ public sealed class CurrentTopicsTests
             Assert.Equal([Topic], (await cluster.B.Client.TopicsAsync()).Select(KafkaNames.Of));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Beside_an_older_primary_a_secondary_describes_its_copies() => RunAsync(async (cluster, atA, atB) =>
     {
         var calls = Tap.Reject(cluster.A.Nodes[0], "GET /mirror/topics", 405);

@@ -16,7 +16,7 @@ public sealed class FalseEndTests
 {
     private static readonly (KafkaError, long, long) Redirected = (NotLeader, -1, -1), ServedWithoutEnd = (KafkaError.None, -1, -1);
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task A_secondary_gives_its_records_but_no_end_and_no_reset_beyond_it(bool isCutOff) => RunAsync(async (cluster, atA, atB) =>
@@ -39,7 +39,7 @@ public sealed class FalseEndTests
         Assert.Equal((KafkaError.None, end, end), await FetchAsync(atB, end, rack: "b"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Only_the_partition_that_is_read_to_its_end_tries_the_primary_and_then_follows_the_promotion() =>
         RunAsync(async (cluster, atA, atB) =>
         {
@@ -56,7 +56,7 @@ public sealed class FalseEndTests
             Every.Item(await atB.FetchAsync(Topic, partitions: 2), p => Assert.True(p is { Error: KafkaError.None, HighWatermark: >= 0 }));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_partition_whose_records_do_not_fit_into_the_response_stays_at_the_secondary() => RunAsync(async (cluster, atA, atB) =>
     {
         await cluster.Operator.InsistAsync("topics create other -c a");
@@ -72,7 +72,7 @@ public sealed class FalseEndTests
         Every.Item(fetched, partition => Assert.Equal(ServedWithoutEnd, EndsOf(partition)));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_consumer_below_the_start_is_reset_while_the_primary_is_unreachable() => RunAsync(async (cluster, atA, atB) =>
     {
         Assert.Empty(await atA.ErrorsAsync(new DeleteRecordsRequest([new(Topic, [new(0, 1)])], 10_000)));
@@ -82,7 +82,7 @@ public sealed class FalseEndTests
         Assert.Equal((KafkaError.OffsetOutOfRange, -1, -1), await FetchAsync(atB, offset: 0));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_first_fetch_after_an_attach_resets_no_consumer() => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         await cluster.Operator.InsistAsync($"topics create {Topic} -c a");
@@ -105,7 +105,7 @@ public sealed class FalseEndTests
         Assert.Equal(ServedWithoutEnd, await FetchAsync(atA, offset: 1));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(0)]
     [InlineData(250)]
     [InlineData(500)]
@@ -139,7 +139,7 @@ public sealed class FalseEndTests
             }
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_describes_no_group_and_no_transaction() => RunAsync(async (_, _, atB) =>
     {
         object[] requests =

@@ -13,7 +13,7 @@ public sealed class FrameworkConsumerTests
     private static readonly ClusterPlan Named = Single with { Regions = 2, Nodes = 1, HasPairName = true };
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_spare_instance_does_not_restart_in_a_healthy_cluster() => RunAsync(Single, async (cluster, service) =>
     {
         await cluster.AdvanceAsync(TimeSpan.FromMinutes(5));
@@ -21,7 +21,7 @@ public sealed class FrameworkConsumerTests
         await service.AssertAsync(restarts: 0, longestPauseSeconds: 3);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_failover_and_a_rolling_restart_of_the_nodes_restart_nothing() => RunAsync(Single, async (cluster, service) =>
     {
         cluster.A.BusiestNode.Kill(TimeSpan.FromSeconds(10));
@@ -34,7 +34,7 @@ public sealed class FrameworkConsumerTests
         await service.AssertAsync(restarts: 0, longestPauseSeconds: 5);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task With_the_pairs_name_a_rolling_restart_of_everything_and_a_switchover_restart_nothing() =>
         RunAsync(Named, async (cluster, service) =>
         {
@@ -49,7 +49,7 @@ public sealed class FrameworkConsumerTests
             await service.AssertAsync(restarts: 0, longestPauseSeconds: 15);
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task With_the_pairs_name_neither_running_nor_new_instances_notice_a_lost_secondary(bool isSilent) =>
@@ -77,7 +77,7 @@ public sealed class FrameworkConsumerTests
         await cluster.UntilAsync("an instance restarts", () => service.Restarts.Any());
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task With_the_pairs_name_they_follow_a_promotion_within_thirty_seconds_and_then_stay(bool isSilent) =>

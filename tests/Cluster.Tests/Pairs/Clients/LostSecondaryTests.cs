@@ -28,7 +28,7 @@ public sealed class LostSecondaryTests
         Gateways,
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(Loss.Refusing)]
     [InlineData(Loss.Silent)]
     [InlineData(Loss.Nodes)]
@@ -49,7 +49,7 @@ public sealed class LostSecondaryTests
         await cluster.EventuallyAsync("b is listed again", async () => (await BrokersAsync(tool, NoTopics)).Contains(B));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_healthy_idle_secondary_is_always_shown_also_after_a_switchover() => RunAsync(async (cluster, _, _) =>
     {
         await cluster.Pair.SwitchOverAsync();
@@ -62,7 +62,7 @@ public sealed class LostSecondaryTests
         }
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("")]
     [InlineData("0")]
     public Task No_library_client_id_or_earlier_request_changes_who_is_shown_it(string rpo) => RunAsync(async (cluster, _, _) =>
@@ -106,7 +106,7 @@ public sealed class LostSecondaryTests
         Assert.False(application.IsClosed);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_that_the_witness_has_unlisted_is_not_shown_to_librdkafka() =>
         RunAsync(async (cluster, _, _) =>
         {
@@ -120,7 +120,7 @@ public sealed class LostSecondaryTests
             await AssertAllSeeAsync([client], [A]);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Java_stays_connected_while_it_is_away_and_reconnects_when_it_returns() => RunAsync(async (cluster, _, _) =>
     {
         cluster.B.Lose(TimeSpan.FromMinutes(1), isSilent: false);
@@ -136,7 +136,7 @@ public sealed class LostSecondaryTests
     });
 
     // kafka-python gets its first brokers on a connection that it then closes.
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("", true)]
     [InlineData("kafka-python", true)]
     [InlineData(Java, true)]
@@ -164,7 +164,7 @@ public sealed class LostSecondaryTests
             Assert.Equal([A, B], await BrokersAsync(again, Wanted));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_primary_that_loses_its_nodes_next_still_resets_its_connections() => RunAsync(async (cluster, atA, _) =>
     {
         cluster.B.Isolate(Long);

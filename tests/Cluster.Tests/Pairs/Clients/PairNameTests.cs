@@ -15,7 +15,7 @@ public sealed class PairNameTests
     private static readonly ClusterPlan Plan = Pair.Plan with { HasPairName = true };
     private static readonly ClientOptions Librdkafka = new() { Software = "confluent-kafka-dotnet", Version = "2.16.0" };
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_primary_shows_only_itself_at_the_name_and_both_clusters_at_its_own_address() => RunAsync(async cluster =>
     {
         using var named = await cluster.ConnectByPairNameAsync(new());
@@ -50,7 +50,7 @@ public sealed class PairNameTests
         Assert.Equal(B, (await client.CallAsync<MetadataResponse>(new MetadataRequest([]))).Brokers.Single().NodeId);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task After_a_switchover_a_client_of_the_name_gets_the_new_primarys_own_address_and_is_then_disconnected() =>
         RunAsync(async cluster =>
         {
@@ -67,7 +67,7 @@ public sealed class PairNameTests
             Assert.False(idle.IsClosed);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Only_a_primary_that_serves_passes_the_probe() => RunAsync(async cluster =>
     {
         await UntilProbesAsync(cluster, 200, 503);
@@ -100,7 +100,7 @@ public sealed class PairNameTests
         Assert.Equal([KafkaError.CoordinatorNotAvailable], await transactions.ErrorsAsync(new ListTransactionsRequest([], [])));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cluster_that_is_deployed_for_a_pair_has_the_name_only_once_it_is_attached() =>
         TestCluster.RunAsync(Plan with { Settings = ["Cluster:Paired=true"] }, async cluster =>
         {
@@ -140,7 +140,7 @@ public sealed class PairNameTests
         await AssertNameIsAtBAsync(cluster);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_replaced_primary_does_not_regain_the_name_by_a_detach() => RunAsync(async cluster =>
     {
         await cluster.Pair.SupersedeAsync();
@@ -150,7 +150,7 @@ public sealed class PairNameTests
         await AssertNameIsAtBAsync(cluster);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_detached_cluster_has_a_name_that_is_not_shared() => RunAsync(async cluster =>
     {
         await cluster.Operator.InsistAsync("detach b -c a --yes");
@@ -164,7 +164,7 @@ public sealed class PairNameTests
         await UntilProbesAsync(cluster, 200, 200);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_failover_fails_no_probe() => TestCluster.RunAsync(new() { Gateways = 1 }, async cluster =>
     {
         using var client = await cluster.ConnectAsync(cluster.A);

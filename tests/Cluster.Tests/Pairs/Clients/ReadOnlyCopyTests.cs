@@ -83,7 +83,7 @@ public sealed class ReadOnlyCopyTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Clients_of_a_topic_that_was_not_mirrored_are_sent_to_the_primary_too() => RunAsync("--exclude own", async cluster =>
     {
         using var client = await cluster.ConnectAsync(cluster.B, Librdkafka);

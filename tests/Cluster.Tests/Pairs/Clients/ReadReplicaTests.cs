@@ -13,7 +13,7 @@ namespace Baton.Cluster.Tests.Pairs.Clients;
 /// <summary>A consumer reads at the secondary if its <c>client.rack</c> names that (KIP-392).</summary>
 public sealed class ReadReplicaTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Only_a_consumer_in_the_secondarys_rack_is_sent_there_also_after_a_switchover() => RunAsync(async (cluster, atA, atB) =>
     {
         var referral = await UntilReferredAsync(cluster, atA, "b");
@@ -31,7 +31,7 @@ public sealed class ReadReplicaTests
         Assert.True(await IsServedAsync(atB, "b"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_consumer_without_the_rack_gets_records_at_the_secondary_but_is_never_told_that_it_has_all() =>
         RunAsync(async (_, _, atB) =>
         {
@@ -52,7 +52,7 @@ public sealed class ReadReplicaTests
     });
 
     [Theory]
-    [InlineData("deleted")]
+    [ExtraData("deleted")]
     [InlineData("lagging")]
     public Task A_consumer_that_stays_at_its_read_replica_after_an_error_is_referred_back_to_the_primary(string cause) =>
         RunAsync(async (cluster, atA, atB) =>
@@ -78,7 +78,7 @@ public sealed class ReadReplicaTests
             async Task<FetchedPartition> FetchAsync(string rack) => (await atB.FetchAsync(Topic, rack: rack))[0];
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_consumer_that_returns_early_from_the_secondary_is_served_for_a_minute_and_one_whose_lease_ended_is_sent_back() =>
         RunAsync(async (cluster, atA, _) =>
         {
@@ -97,7 +97,7 @@ public sealed class ReadReplicaTests
             Assert.Equal(B, (await atA.FetchAsync(Topic, rack: "b", offset: 1))[0].PreferredReadReplica);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task No_consumer_is_sent_to_a_secondary_without_gateways() => RunAsync(async (cluster, atA, _) =>
     {
         await UntilReferredAsync(cluster, atA, "b");
@@ -110,7 +110,7 @@ public sealed class ReadReplicaTests
         Assert.True(await IsServedAsync(next, "b"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task No_consumer_is_sent_to_a_secondary_that_is_away() => RunAsync(async (cluster, atA, _) =>
     {
         await UntilReferredAsync(cluster, atA, "b");
@@ -122,7 +122,7 @@ public sealed class ReadReplicaTests
         Assert.True(await IsServedAsync(next, "b"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task No_consumer_is_sent_for_a_topic_that_is_not_mirrored() => RunAsync(async (cluster, atA, _) =>
     {
         await cluster.Pair.AttachAndVerifyAsync("--exclude own");

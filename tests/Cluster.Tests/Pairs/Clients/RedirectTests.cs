@@ -43,7 +43,7 @@ public sealed class RedirectTests
             Assert.Null(await older.TryCallAsync<MetadataResponse>(new MetadataRequest([new(Topic)]), version: 12));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_promoted_cluster_lists_its_former_primary_to_nobody() => RunAsync([], async cluster =>
     {
         await cluster.Pair.AttachAndVerifyAsync();
@@ -61,7 +61,7 @@ public sealed class RedirectTests
         }
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task Readers_of_a_lagging_partition_go_to_the_primary() =>
         RunAsync([], async cluster =>
         {
@@ -93,7 +93,7 @@ public sealed class RedirectTests
         Assert.Equal([A, A], await reader.LeadersAsync(Topic));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_held_batch_is_sent_to_the_promoted_cluster_and_an_unknown_topic_ends_the_connection() =>
         RunAsync([NeverDrops], async cluster =>
         {
@@ -114,7 +114,7 @@ public sealed class RedirectTests
             await Assert.ThrowsAsync<IOException>(() => client.MetadataAsync("new"));
         });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task Held_metadata_names_the_primary_as_of_its_response() => RunAsync([NeverDrops, "Gateway:HoldMs=120000"], async cluster =>
     {
         await cluster.Pair.AttachAndVerifyAsync();
@@ -127,7 +127,7 @@ public sealed class RedirectTests
         Assert.Equal([B, B], await held);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cluster_that_does_not_serve_drops_its_clients_only_if_there_is_another_and_only_until_it_serves() =>
         RunAsync([DropsSoon], async cluster =>
         {
@@ -147,7 +147,7 @@ public sealed class RedirectTests
             Assert.True(await ServesNewClientAsync(cluster, cluster.A));
         });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_primary_that_may_have_been_replaced_drops_its_clients() => RunAsync([DropsSoon], async cluster =>
     {
         await cluster.Pair.AttachAndVerifyAsync();
@@ -178,7 +178,7 @@ public sealed class RedirectTests
         await attaching;
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_first_attach_disconnects_a_Java_client_unless_that_could_duplicate_a_batch() => RunAsync([], async cluster =>
     {
         using var reader = await cluster.ConnectAsync(cluster.A, new ClientOptions());
@@ -193,7 +193,7 @@ public sealed class RedirectTests
         Assert.Equal(2, (await plain.MetadataAsync(Topic)).Brokers.Count);
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_that_waits_for_a_lost_primary_is_created_here_after_the_promotion() => RunAsync([], async cluster =>
     {
         await cluster.Pair.AttachAndVerifyAsync();

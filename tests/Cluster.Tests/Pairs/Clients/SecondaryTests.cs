@@ -19,7 +19,7 @@ public sealed class SecondaryTests
 
     private static readonly ClientOptions Librdkafka = new() { Software = "librdkafka" };
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Both_clusters_tell_every_client_the_same_leader_controller_and_coordinator() => RunAsync(async (cluster, _) =>
     {
         (string Software, string ClientId)[] clients =
@@ -40,7 +40,7 @@ public sealed class SecondaryTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Terraform_sees_replication_factor_1_also_in_a_pair() => RunAsync(async (cluster, client) =>
     {
         await cluster.Operator.InsistAsync("topics create single --replication-factor 1 -c a");
@@ -49,11 +49,11 @@ public sealed class SecondaryTests
         Assert.Equal([A], (await client.MetadataAsync("single")).Topics[0].Partitions[0].Replicas);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Committed_offsets_come_only_from_the_primary() => RunAsync(async (_, client) =>
         Assert.Contains(KafkaError.NotCoordinator, await client.ErrorsAsync(new OffsetFetchRequest("", null, [new("g", null)], false))));
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Connections_that_only_ask_for_metadata_follow_each_switchover_and_a_promotion() => RunAsync(async (cluster, _) =>
     {
         using var atA = await cluster.ConnectAsync(cluster.A);
@@ -71,7 +71,7 @@ public sealed class SecondaryTests
         Assert.Equal((B, B), (await LeaderAsync(again), await LeaderAsync(atB)));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Any_client_reads_here_while_the_primary_is_lost() => RunAsync(async (cluster, _) =>
     {
         using var client = await cluster.ConnectAsync(cluster.B);
@@ -85,7 +85,7 @@ public sealed class SecondaryTests
         Assert.False((await client.FetchAsync(Topic))[0].Records.IsEmpty);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Only_the_primary_lists_groups_and_transactions_before_and_after_a_switchover() => RunAsync(async (cluster, atB) =>
     {
         using var atA = await cluster.ConnectAsync(cluster.A);
@@ -107,7 +107,7 @@ public sealed class SecondaryTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_transactional_producer_is_sent_to_the_primary_as_its_coordinator_and_its_leader() => RunAsync(async (cluster, client) =>
     {
         object[] writes =
@@ -131,7 +131,7 @@ public sealed class SecondaryTests
         Assert.Equal(A, await LeaderAsync(client));
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task Until_the_failback_librdkafka_learns_its_transaction_coordinator_only_when_it_may_look_for_its_group_again() =>
         RunAsync(async (cluster, librdkafka) =>
         {
@@ -153,7 +153,7 @@ public sealed class SecondaryTests
             }
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_member_of_either_protocol_is_told_to_find_its_coordinator_and_to_read_from_the_primary() =>
         RunAsync(async (cluster, classic) =>
         {
@@ -180,7 +180,7 @@ public sealed class SecondaryTests
             Assert.Equal([KafkaError.NotCoordinator], await classic.ErrorsAsync(commit));
         });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_new_topic_is_created_at_the_primary_and_a_deletion_gets_NOT_CONTROLLER() => RunAsync(async (cluster, client) =>
     {
         Assert.Equal([KafkaError.NotController], await client.ErrorsAsync(new DeleteTopicsRequest([new(Topic, Guid.Empty)], [], 0)));
@@ -212,7 +212,7 @@ public sealed class SecondaryTests
         Assert.Single((await client.CallAsync<DescribeAclsResponse>(new DescribeAclsRequest(1, null, 1, null, null, 1, 1))).Resources);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_superseded_cluster_sends_readers_and_offset_fetches_to_the_primary_too() => RunAsync(async (cluster, _) =>
     {
         await cluster.Pair.SupersedeAsync();
@@ -230,7 +230,7 @@ public sealed class SecondaryTests
         }
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_superseded_cluster_serves_no_reader_even_for_a_topic_that_is_not_mirrored() =>
         TestCluster.RunAsync(Pair.Plan, async cluster =>
         {
@@ -247,7 +247,7 @@ public sealed class SecondaryTests
             Assert.Equal(KafkaError.NotLeaderOrFollower, (await superuser.FetchAsync(Topic))[0].Error);
         });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_has_the_id_of_its_origin_whatever_its_number_is_here() => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         await cluster.Operator.InsistAsync($"topics create {Topic} -c a");

@@ -48,7 +48,7 @@ public sealed class AttachGuardTests
             Assert.Empty(await a.BroadcastRecordsAsync());
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_third_cluster_does_not_take_over_the_secondary_of_a_pair() => Pair.RunAsync(Pair.Plan with { Regions = 3 }, async pair =>
     {
         var third = pair.Cluster.Regions[2];

@@ -20,7 +20,7 @@ public sealed class ConfigurationUpdateTests
         Assert.Empty(await a.LocksAsync());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_update_whose_attempt_is_lost_at_any_step_is_applied_once() => TwoChannels.StandaloneAsync(async a =>
     {
         (string Activity, bool After)[] losses =

@@ -14,7 +14,7 @@ public sealed class TopicHandoverTests
 {
     private const string Channel = "orders-0";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_roles_change_only_when_writes_are_paused_and_the_successor_has_everything() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var (cluster, a) = (pair.Cluster, pair.Cluster.A);
@@ -59,7 +59,7 @@ public sealed class TopicHandoverTests
         Assert.Equal("early", await pair.Cluster.B.Client.TextsAsync(Channel));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_link_that_does_not_drain_aborts_the_switchover_and_writes_resume() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var a = pair.Cluster.A;

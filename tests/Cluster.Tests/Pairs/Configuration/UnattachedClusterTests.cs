@@ -24,7 +24,7 @@ public sealed class UnattachedClusterTests
         Assert.Equal(503, (await cluster.A.Gateways[0].GetAsync<object>("health/primary")).Status);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task It_goes_on_rejecting_writes_when_it_restarts_without_the_setting() => TestCluster.RunAsync(Plan, async cluster =>
     {
         await RestartAsync(cluster.A, "Cluster:Paired=false");
@@ -32,7 +32,7 @@ public sealed class UnattachedClusterTests
         await cluster.ExpectEventuallyAsync($"topics create {Topic} -c a", 1, NotAttached);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("attach b -c a --yes")]
     [InlineData("detach -c a --yes")]
     public Task An_attach_or_a_detach_lets_it_take_writes_for_good(string command) => TestCluster.RunAsync(Plan, async cluster =>
@@ -44,7 +44,7 @@ public sealed class UnattachedClusterTests
         await cluster.ExpectAsync($"topics produce {Topic} hello -c a");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_single_cluster_with_topics_goes_on_serving_when_it_gets_the_setting() => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         await cluster.Operator.InsistAsync($"topics create {Topic} -c a");

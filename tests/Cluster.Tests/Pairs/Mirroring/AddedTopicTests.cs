@@ -31,7 +31,7 @@ public sealed class AddedTopicTests
 
     private static readonly ClusterPlan TwoNodes = Pair.Plan with { Nodes = 2 };
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_promotion_keeps_all_commits_in_the_other_topics() => RunAsync(async (cluster, a, b) =>
     {
         await AddAsync(cluster);
@@ -48,7 +48,7 @@ public sealed class AddedTopicTests
         Assert.Equal(["extra"], (await b.MirrorAsync()).Cut!.IncompleteTopics);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_commit_is_rolled_back_whole_if_another_of_its_topics_lacks_it() => RunAsync(async (cluster, _, b) =>
     {
         await AddAsync(cluster);
@@ -64,7 +64,7 @@ public sealed class AddedTopicTests
         Assert.Equal(["in 2"], await OffsetsAsync(b, "both"));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(true, "paid")]
     [InlineData(false, "")]
     public Task Its_records_without_a_marker_are_aborted_by_a_promotion(bool commits, string paid) => RunAsync(async (cluster, a, b) =>
@@ -91,7 +91,7 @@ public sealed class AddedTopicTests
         Assert.Equal(0, (await b.MirrorAsync()).Transactions!.Aborted);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Each_topic_is_protected_when_it_has_caught_up() => RunAsync(async (cluster, a, b) =>
     {
         await cluster.ExpectAsync(RpoZero);
@@ -113,7 +113,7 @@ public sealed class AddedTopicTests
         Assert.Equal(["old kept last", "kept"], await ReadAsync(b, "extra", "pay"));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(RpoZero)]
     [InlineData("rpo 0 --topic extra* --yes -c a")]
     public Task A_topic_that_has_caught_up_waits_for_the_secondary_from_then_on(string rpo) => RunAsync(async (cluster, a, _) =>
@@ -155,7 +155,7 @@ public sealed class AddedTopicTests
         await AssertJoinsOnlyAfterAsync(cluster, resumeRecords);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task It_is_not_protected_until_every_node_knows_that_its_writes_wait() => Pair.RunAsync(TwoNodes, async pair =>
     {
         var cluster = pair.Cluster;
@@ -174,7 +174,7 @@ public sealed class AddedTopicTests
         await AssertJoinsOnlyAfterAsync(cluster, behind.Remove);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task It_has_not_caught_up_by_an_acknowledgement_from_before_it_was_left_out() => RunAsync(async (cluster, a, _) =>
     {
         await a.AppendAsync("extra-0", "old");
@@ -188,7 +188,7 @@ public sealed class AddedTopicTests
         Assert.Equal(new AddedTopics(["extra"], []), AddedAt(cluster.A));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task No_switchover_comes_before_the_end_of_the_copy() => RunAsync(async (cluster, _, b) =>
     {
         var resume = await AddAsync(cluster);
@@ -208,7 +208,7 @@ public sealed class AddedTopicTests
 
     [Theory]
     [InlineData("a")]
-    [InlineData("b")]
+    [ExtraData("b")]
     public Task The_cut_goes_on_under_a_new_metadata_leader(string region) => RunAsync(async (cluster, _, b) =>
     {
         await AddAsync(cluster);
@@ -222,7 +222,7 @@ public sealed class AddedTopicTests
         Assert.Equal(["before after", ""], await ReadAsync(b, "pay", "extra"));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(RpoZero)]
     [InlineData("rpo 0 --topic pay --topic extra --yes -c a")]
     [InlineData("rpo 3000 --yes -c a")]
@@ -248,7 +248,7 @@ public sealed class AddedTopicTests
         Assert.Equal(["first second"], await ReadAsync(b, "pay"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_promotion_under_RPO_0_is_lossless_except_for_it() => RunAsync(async (cluster, a, b) =>
     {
         await cluster.ExpectAsync(RpoZero);
@@ -283,7 +283,7 @@ public sealed class AddedTopicTests
         await open.EndAsync(commits: false);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_with_a_witness_promotes_itself_during_the_copy() => RunAsync(async (cluster, a, b) =>
     {
         await cluster.ExpectAsync(RpoZero);
@@ -300,7 +300,7 @@ public sealed class AddedTopicTests
         Assert.Equal(["kept"], await ReadAsync(b, "pay"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_automatic_failback_waits_for_the_commands_that_the_status_names() => RunAsync(async (cluster, a, b) =>
     {
         await cluster.ExpectAsync(RpoZero);
@@ -326,7 +326,7 @@ public sealed class AddedTopicTests
         await cluster.Operator.InsistAsync("verify b a");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Only_it_is_not_safe_among_the_chosen_topics() => RunAsync(async (cluster, a, _) =>
     {
         await cluster.ExpectAsync("rpo 0 --topic pay --topic extra --yes -c a");
@@ -341,7 +341,7 @@ public sealed class AddedTopicTests
         await cluster.ExpectEventuallyAsync("promote --force --dry-run -c b", 0, "safe in every promotion: extra, orders, pay.");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_secondary_serves_the_readers_of_all_other_topics() => RunAsync(async (cluster, _, b) =>
     {
         await AddAsync(cluster);
@@ -357,7 +357,7 @@ public sealed class AddedTopicTests
 
     [Theory]
     [InlineData(Exclude)]
-    [InlineData("topics delete extra --yes -c a")]
+    [ExtraData("topics delete extra --yes -c a")]
     public Task Its_removal_ends_the_copy(string remove) => RunAsync(async (cluster, _, _) =>
     {
         await AddAsync(cluster);
@@ -387,7 +387,7 @@ public sealed class AddedTopicTests
         Assert.Equal(409, (await a.AppendOnceAsync("extra-0")).Status);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_dry_run_names_the_topics_that_new_patterns_drop_or_retire() => SyncTopicsTests.RunAsync(async (cluster, _, _) =>
     {
         await cluster.ExpectAsync(Exclude);
@@ -398,7 +398,7 @@ public sealed class AddedTopicTests
         Assert.Contains("retires them: extra-local.", preview, StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_import_holds_no_commit_back() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var imported = await ImportedTopic.CreateAsync(pair.Primary);

@@ -26,7 +26,7 @@ public sealed class BarrierTests
         Assert.Equal(ApiErrorCode.Unavailable, refusal.Error.Code);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_acknowledgement_counts_only_for_its_records_and_on_request_only_if_it_is_new() => RunAsync(async (cluster, a, b) =>
     {
         await a.AppendAsync("pay-0", "arrives");
@@ -44,7 +44,7 @@ public sealed class BarrierTests
         await cluster.EventuallyAsync("it has arrived", () => IsReachedAsync(cluster, newAck));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_barrier_with_a_metadata_LSN_needs_a_response_of_every_live_node() => Pair.RunAsync(
         Pair.Plan with { Nodes = 2 },
         async pair =>
@@ -62,7 +62,7 @@ public sealed class BarrierTests
                 "it passes", () => barriers.TryPassAsync(withoutChannels, pair.Secondary.Id, metadataLsn: 1));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_acknowledgement_with_a_problem_counts_only_for_an_empty_log() => RunAsync(async (cluster, a, b) =>
     {
         await a.AppendAsync("pay-0", "arrives");

@@ -14,7 +14,7 @@ public sealed class InterruptedMirroringTests
 
     private static readonly ClusterPlan SmallFetches = Pair.Plan with { Settings = ["Mirror:FetchBytes=1024"] };
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_backlog_arrives_in_whole_appends() => Pair.RunAsync(SmallFetches, async pair =>
     {
         var a = pair.Primary;
@@ -34,7 +34,7 @@ public sealed class InterruptedMirroringTests
         Assert.Equal([3, 6, 9, 12], ends.Where(end => end > 0).Distinct());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_switchover_waits_for_a_secondary_that_is_behind() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var (a, b) = (pair.Primary, pair.Secondary);
@@ -53,7 +53,7 @@ public sealed class InterruptedMirroringTests
         Assert.Equal("first last", await b.TextsAsync("t-0"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_offset_that_is_committed_ahead_of_both_logs_arrives_unchanged() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var (a, b) = (pair.Primary, pair.Secondary);
@@ -70,7 +70,7 @@ public sealed class InterruptedMirroringTests
         Assert.Equal(100, Assert.Single((await b.SendAsync<MetadataAnswer>("metadata/groups/group")).Value.Group!.Offsets!).Offset);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_that_is_killed_at_any_write_of_a_metadata_change_gets_all_of_it() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var (cluster, a, b) = (pair.Cluster, pair.Primary, pair.Secondary);

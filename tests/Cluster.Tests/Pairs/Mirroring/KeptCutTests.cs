@@ -15,7 +15,7 @@ public sealed class KeptCutTests
 {
     private const string DryRun = "promote --force --dry-run -c b";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_restored_topic_holds_the_cut_of_the_others_and_the_status_says_so() => RunAsync(async (cluster, a, b) =>
     {
         await a.RunAsync(new CreateTopic("extra", 1));
@@ -37,7 +37,7 @@ public sealed class KeptCutTests
         Assert.Equal(("", "plain"), (await b.TextsAsync("pay-0"), await b.TextsAsync("logs-0")));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_restarted_primary_gives_the_age_of_a_stalled_cut_as_its_secondary_does() => RunAsync(async (cluster, a, b) =>
     {
         await StallTopicAsync(cluster.A, "logs");
@@ -51,7 +51,7 @@ public sealed class KeptCutTests
         Assert.InRange((await a.MirrorAsync()).Links[0].CutAgeMs!.Value, Math.Max(60_000, ageMs - 2_000), ageMs + 2_000);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_promotion_under_RPO_0_does_not_claim_a_topic_whose_logs_it_lacks() => RunAsync(async (cluster, a, b) =>
     {
         await cluster.Pair.AttachAsync("--exclude extra");
@@ -67,7 +67,7 @@ public sealed class KeptCutTests
         Assert.False((await b.MirrorAsync()).Cut!.KeepsAcknowledged);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_group_keeps_its_offset_on_a_restored_topic_that_no_cut_has_covered_yet() => RunAsync(async (cluster, a, b) =>
     {
         await a.AppendAsync("logs-0", "read", "unread");
@@ -85,7 +85,7 @@ public sealed class KeptCutTests
         Assert.Equal((2, "read unread"), (Assert.Single(group.Offsets!).Offset, await b.TextsAsync("logs-0")));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Only_the_restored_one_of_the_chosen_topics_is_not_safe_until_it_has_caught_up() => RunAsync(async (cluster, a, _) =>
     {
         await a.RunAsync(new CreateTopic("pay2", 1));
@@ -103,7 +103,7 @@ public sealed class KeptCutTests
         await cluster.ExpectEventuallyAsync(DryRun, 0, $"{Safe}, pay2.");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_replaced_leader_of_the_secondary_retires_no_topic() => Pair.RunAsync(Pair.Plan with { Nodes = 2 }, async pair =>
     {
         await pair.Primary.RunAsync(new CreateTopic("pay", 1));

@@ -15,7 +15,7 @@ public sealed class MirrorFailoverTests
     /// <summary>No heartbeat is missed before a frozen node resumes.</summary>
     private static readonly string[] OnlyPings = ["Failover:HeartbeatTimeoutMs=300000", "Failover:PingTimeoutMs=200"];
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task Leaders_of_both_clusters_die_under_load_before_and_after_a_promotion_and_replicas_follow_across_the_gap() =>
         Pair.RunAsync(Pair.Plan with { Nodes = 2, Settings = ["Placement:LeaderPolicy=Spread"] }, async pair =>
         {

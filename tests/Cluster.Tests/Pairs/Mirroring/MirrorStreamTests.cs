@@ -19,7 +19,7 @@ public sealed class MirrorStreamTests(ITestOutputHelper output)
     /// <summary>The deployed pace of one leader, without the savings of the set-up.</summary>
     private static ClusterPlan NoSavings => Pair.Plan with { Settings = [.. Pair.Plan.Settings, "Wal:PaceMs=33"] };
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(0)]
     [InlineData(70)]
     [InlineData(200)]
@@ -40,7 +40,7 @@ public sealed class MirrorStreamTests(ITestOutputHelper output)
         Assert.InRange(appendsPerSecond, 10, 31);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_lightly_loaded_asynchronous_secondary_writes_once_in_a_round_trip() => RunAsync(async cluster =>
     {
         cluster.Network.RegionRoundTrip = TimeSpan.FromMilliseconds(100);
@@ -52,7 +52,7 @@ public sealed class MirrorStreamTests(ITestOutputHelper output)
         Assert.InRange(appends / (cluster.Now - began).TotalSeconds, 5, 10.5);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Acknowledgements_may_be_lost_or_overtake_each_other() => RunAsync(async cluster =>
     {
         await cluster.ExpectAsync(RpoZero);
@@ -85,7 +85,7 @@ public sealed class MirrorStreamTests(ITestOutputHelper output)
             topic with { Partitions = [.. topic.Partitions.Select(p => p with { End = p.End with { Lsn = 9 }, DurableLsn = 9 })] };
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task New_topics_and_a_stalled_one_cost_the_others_no_more_than_round_trips() => RunAsync(async cluster =>
     {
         cluster.Network.RegionRoundTrip = TimeSpan.FromMilliseconds(70);
@@ -132,7 +132,7 @@ public sealed class MirrorStreamTests(ITestOutputHelper output)
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_idle_stream_is_renewed_each_minute_and_keeps_the_pair_connected() => RunAsync(async cluster =>
     {
         var tap = await MirrorTap.InterceptAsync(cluster.A.Nodes[0], (http, next) => next(http));

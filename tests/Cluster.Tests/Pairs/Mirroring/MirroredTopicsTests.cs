@@ -20,7 +20,7 @@ public sealed class MirroredTopicsTests
         ["delete.retention.ms"] = "0",
     };
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Both_clusters_expire_a_quiet_topic_and_compact_a_compacted_one() =>
         Pair.RunAsync(Pair.Plan with { Settings = ["Node:MaxCleanupDelayMs=0"] }, async pair =>
         {
@@ -44,7 +44,7 @@ public sealed class MirroredTopicsTests
             }
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Topics_configs_partitions_deletions_and_offsets_follow_and_the_secondary_rejects_changes() =>
         Pair.RunAsync(Pair.Plan, async pair =>
         {
@@ -116,7 +116,7 @@ public sealed class MirroredTopicsTests
             Assert.Equal(salvage, await a.SalvageAsync("t-"));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_transaction_and_a_stamped_append_continue_after_a_switchover() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var (a, b) = (pair.Primary, pair.Secondary);
@@ -155,7 +155,7 @@ public sealed class MirroredTopicsTests
             "the timeline has it", async () => (await b.TimelineAsync()).Exists(e => e.Kind == "topicRestored"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_excluded_topic_replaces_that_of_the_secondary_once_it_is_included() =>
         Pair.RunAsync(Pair.Plan, async pair =>
         {
@@ -175,7 +175,7 @@ public sealed class MirroredTopicsTests
             Assert.Equal("of-b", await b.SalvageAsync("local"));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_empty_topic_of_the_secondary_becomes_the_copy_and_keeps_its_channel_names() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var (a, b) = (pair.Primary, pair.Secondary);

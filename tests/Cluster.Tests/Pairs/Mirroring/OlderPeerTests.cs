@@ -19,7 +19,7 @@ public sealed class OlderPeerTests
     /// <summary>A stream that is open goes on for a minute.</summary>
     private static readonly TimeSpan StreamAge = TimeSpan.FromSeconds(70);
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(true, null, "names no version")]
     [InlineData(false, null, "names no version")]
     [InlineData(true, "0.10.0", "runs 0.10.0")]
@@ -50,7 +50,7 @@ public sealed class OlderPeerTests
             Assert.Empty((await newer.MirrorAsync()).Problems);
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(true)]
     [InlineData(false)]
     public Task The_previous_release_is_mirrored_with(bool isPrimaryOlder) => Pair.RunAsync(Pair.Plan, async pair =>
@@ -66,7 +66,7 @@ public sealed class OlderPeerTests
     });
 
     [Theory]
-    [InlineData(null, Previous, true)]
+    [ExtraData(null, Previous, true)]
     [InlineData(Previous, null, false)]
     public Task The_version_of_the_metadata_leader_counts(string? ofOther, string? ofLeader, bool isMirrored) =>
         Pair.RunAsync(Pair.Plan with { Nodes = 2 }, async pair =>
@@ -89,7 +89,7 @@ public sealed class OlderPeerTests
             await pair.Cluster.ExpectAsync("status -c b", isMirrored ? 0 : 1);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_primary_whose_node_has_not_joined_is_not_taken_for_an_old_one() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var a = pair.Cluster.A;
@@ -105,9 +105,9 @@ public sealed class OlderPeerTests
     });
 
     [Theory]
-    [InlineData("attach b --yes -c a")]
+    [ExtraData("attach b --yes -c a")]
     [InlineData("attach a --yes -c b")]
-    [InlineData("attach a --discard --yes -c b")]
+    [ExtraData("attach a --discard --yes -c b")]
     public Task An_attach_is_refused_before_either_cluster_changes(string command) => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         await AsVersionAsync(null, cluster.B, cluster.A);
@@ -118,7 +118,7 @@ public sealed class OlderPeerTests
         Assert.Empty((await cluster.B.Client.MirrorAsync()).Links);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_switchover_to_an_older_secondary_is_refused() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         await AsVersionAsync(null, pair.Cluster.B, pair.Cluster.A);
@@ -128,7 +128,7 @@ public sealed class OlderPeerTests
         Assert.True((await pair.Primary.MirrorAsync()).TakesWrites);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_secondary_of_an_older_primary_can_be_promoted() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         await pair.Primary.RunAsync(new CreateTopic("t", 1));
@@ -142,7 +142,7 @@ public sealed class OlderPeerTests
         Assert.Equal("before after", await pair.Primary.TextsAsync("t-0"));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(true)]
     [InlineData(false)]
     public Task With_a_witness_the_primary_goes_on_alone_until_the_upgrade(bool isPrimaryOlder) =>

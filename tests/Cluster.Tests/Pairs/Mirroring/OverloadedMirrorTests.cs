@@ -17,7 +17,7 @@ public sealed class OverloadedMirrorTests(ITestOutputHelper output)
 
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(25);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_greedy_producer_leaves_the_others_a_share_of_the_secondary() => RunAsync(Pair.Plan, RpoZero, async cluster =>
     {
         var (from, to) = (cluster.Now + TimeSpan.FromSeconds(8), cluster.Now + Duration);
@@ -54,7 +54,7 @@ public sealed class OverloadedMirrorTests(ITestOutputHelper output)
         }
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task A_chosen_topic_does_not_wait_for_the_backlog_of_an_asynchronous_one(bool isLinkThin) =>
@@ -87,7 +87,7 @@ public sealed class OverloadedMirrorTests(ITestOutputHelper output)
         Assert.Equal(36, (await load).Acknowledged.Count);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Every_batch_is_stored_once_through_failovers_of_both_clusters_and_a_promotion() =>
         RunAsync(Pair.Plan with { Nodes = 3, Gateways = 2 }, RpoZero, async cluster =>
         {

@@ -47,7 +47,7 @@ public sealed class PartialHistoryTests
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [ExtraData(true)]
     public Task The_first_primary_keeps_its_history_while_the_other_leads_and_deletions_still_reach_both(bool isForced) =>
         RunAsync(async (cluster, a, b) =>
         {
@@ -94,7 +94,7 @@ public sealed class PartialHistoryTests
         Assert.Equal("new", await b.TextsAsync("events-0"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Open_transactions_arrive_whole_and_an_idle_producer_continues() => RunAsync(async (cluster, a, b) =>
     {
         await a.RunAsync(new CreateTopic("paid", 1));
@@ -116,7 +116,7 @@ public sealed class PartialHistoryTests
         Assert.Equal(("open", "open next"), (await b.TextsAsync("events-0"), await b.TextsAsync("paid-0")));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false, false)]
     [InlineData(true, true)]
     public Task A_group_that_has_missed_no_message_goes_on_at_the_start(bool hasAbortedTail, bool isForced) =>
@@ -150,7 +150,7 @@ public sealed class PartialHistoryTests
             }
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_preview_after_a_take_back_counts_a_diverged_topic_in_full() => RunAsync(async (cluster, a, b) =>
     {
         await a.AppendAsync("events-0", new string('x', 50_000));

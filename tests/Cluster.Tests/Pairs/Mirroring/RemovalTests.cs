@@ -9,7 +9,7 @@ public sealed class RemovalTests
 {
     private const string Warning = "the secondary b has not heard of this change";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Removals_without_a_warning_survive_a_promotion_right_after_them() => RunAsync(async (cluster, a, b) =>
     {
         cluster.Network.RegionRoundTrip = TimeSpan.FromMilliseconds(70);

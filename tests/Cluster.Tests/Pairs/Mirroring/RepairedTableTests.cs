@@ -24,7 +24,7 @@ public sealed class RepairedTableTests
     private static readonly ClusterPlan Plan = Pair.Plan with { Settings = ["Node:CleanupIntervalMs=3600000"] };
 
     [Theory]
-    [InlineData(false, "bob=large ann= eve=here")]
+    [ExtraData(false, "bob=large ann= eve=here")]
     [InlineData(true, "bob=large eve=here")]
     public Task A_secondary_that_has_not_compacted_brings_no_deleted_value_back(bool hasExpired, string table) =>
         Pair.RunAsync(Plan, async pair =>

@@ -44,7 +44,7 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
         await cluster.ExpectAsync("status -c b", 0, "but RPO 0 needs a secondary.");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_choice_survives_a_switchover_a_promotion_and_a_failback() => RunAsync(async (cluster, _, _) =>
     {
         var pair = cluster.Pair;
@@ -66,7 +66,7 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_choice_is_confirmed_again_by_each_primary_after_a_failback() => RunAsync(async (cluster, _, _) =>
     {
         await cluster.ExpectAsync(Choose);
@@ -82,7 +82,7 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_is_created_grown_deleted_and_created_again_only_with_the_secondary() => RunAsync(async (cluster, a, b) =>
     {
         await cluster.ExpectAsync(Choose);
@@ -129,7 +129,7 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
             Assert.Equal(("paid behind", "logged"), (await b.TextsAsync("pay-0"), await b.TextsAsync("logs-0")));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_restarted_leader_shows_nothing_that_the_secondary_lacks() => RunAsync(async (cluster, a, _) =>
     {
         await cluster.ExpectAsync(Choose);
@@ -208,7 +208,7 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
         Assert.Equal("alone paid", await b.TextsAsync("pay-0"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_chosen_topic_takes_writes_after_an_automatic_promotion() => RunAsync(async (cluster, a, b) =>
     {
         await cluster.ExpectAsync(Choose);
@@ -224,7 +224,7 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(Choose)]
-    [InlineData("rpo 0 --yes -c a")]
+    [ExtraData("rpo 0 --yes -c a")]
     public Task A_new_leader_serves_the_confirmed_records_without_the_secondary(string rpo) =>
         RunAsync(Pair.Plan with { Nodes = 2 }, async (cluster, a, _) =>
         {
@@ -242,7 +242,7 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
             Assert.Equal(503, (await a.CallAsync<ReadResponse>(next.Host, "channels/pay-0/messages?from=2")).Status);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task With_70_ms_between_the_regions_another_topic_is_as_fast_as_before() => RunAsync(async (cluster, _, _) =>
     {
         cluster.Network.RegionRoundTrip = TimeSpan.FromMilliseconds(70);

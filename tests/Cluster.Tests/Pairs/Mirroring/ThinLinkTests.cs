@@ -9,7 +9,7 @@ namespace Baton.Cluster.Tests.Pairs.Mirroring;
 
 public sealed class ThinLinkTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_fetch_that_arrives_for_longer_than_its_timeout_is_completed() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var client = new KafkaClient(pair.Cluster, "producer", new() { PinnedTo = pair.Cluster.A });
@@ -35,7 +35,7 @@ public sealed class ThinLinkTests
         Assert.DoesNotContain(tap.Requests, request => request.BodyAs<MirrorMetadataRequest>().SinceLsn == 0);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_response_that_stops_halfway_is_requested_again() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var tap = Tap.Intercept(pair.Cluster.A.Nodes[0], "POST /mirror/metadata", ResponseFaults.First(1, async (http, next) =>

@@ -42,7 +42,7 @@ public sealed class ThreeClustersTests
             }
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_that_two_promoted_secondaries_have_written_is_retired_and_copied_again() =>
         TestCluster.RunAsync(Pair.Plan with { Regions = 3 }, async cluster =>
         {

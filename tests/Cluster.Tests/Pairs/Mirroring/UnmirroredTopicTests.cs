@@ -13,7 +13,7 @@ public sealed class UnmirroredTopicTests
 {
     private static readonly MetadataRequest UsePayments = new([new("payments")], true);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_creates_no_topic_of_its_own() => RunAsync(async (_, _, b) =>
     {
         Assert.Equal(409, (await b.TryAsync(new CreateTopic("payments", 1))).Status);
@@ -39,7 +39,7 @@ public sealed class UnmirroredTopicTests
         Assert.Equal("paid again", await a.TextsAsync("payments-0"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Kafka_clients_use_only_the_primarys_topic_of_a_name_that_both_have() => RunAsync(async (cluster, _, b) =>
     {
         await cluster.Pair.SwitchOverAsync();

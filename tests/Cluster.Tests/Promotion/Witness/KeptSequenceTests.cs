@@ -32,7 +32,7 @@ public sealed class KeptSequenceTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_producer_goes_on_at_a_secondary_that_has_missed_the_end_of_RPO_0() => WitnessedPair.UnattachedAsync([], async pair =>
     {
         await pair.AttachAsync();

@@ -65,7 +65,7 @@ public sealed class ListingTests
         await AssertListedOnlyAfterAsync(pair, arrival.SetResult);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_secondary_is_not_listed_until_its_cut_is_synchronous() => ProtectedAsync(async pair =>
     {
         Tap? olderCut = null;

@@ -11,7 +11,7 @@ public sealed class OverloadedPairTests
     private const int LinkBytesPerSecond = 1_500_000;
     private const string Fetch = "POST /mirror/fetch";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_that_works_through_a_backlog_stays_listed() => WitnessedPair.ProtectedAsync(async pair =>
     {
         var producers = await ConnectAsync(pair);
@@ -38,7 +38,7 @@ public sealed class OverloadedPairTests
         Assert.Equal(WitnessPhase.Alone, await WitnessedPair.PhaseAsync(pair.A));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_that_is_slow_without_a_backlog_is_unlisted() => WitnessedPair.ProtectedAsync(async pair =>
     {
         var producers = await ConnectAsync(pair);
@@ -49,7 +49,7 @@ public sealed class OverloadedPairTests
         Assert.Equal(WitnessPhase.Alone, await WitnessedPair.PhaseAsync(pair.A));
     });
 
-    [Theory, Tier(Tier.Gate)]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(5, 0)]
     [InlineData(0, 6)]
     public Task A_primary_with_slow_storage_or_slow_responses_is_not_replaced(int storageSeconds, int responseSeconds) =>

@@ -88,7 +88,7 @@ public sealed class PrimaryWitnessTests
     });
 
     // Nodes repeat their reports, so the number of reads varies. A crash before a read leaves what one before the next write leaves.
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Killed_at_any_write_it_never_goes_on_alone_while_the_secondary_is_listed() => ProtectedAsync(pair =>
         CrashPoint.SweepAsync(step: 1, async write =>
         {

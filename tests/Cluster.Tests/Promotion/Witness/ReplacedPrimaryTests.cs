@@ -18,7 +18,7 @@ namespace Baton.Cluster.Tests.Promotion.Witness;
 /// <summary>A primary whose secondary has been promoted, and an operator who overrides the witness.</summary>
 public sealed class ReplacedPrimaryTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_override_takes_the_witness_back_from_a_successor_that_is_lost_too_and_begins_an_epoch() => ProtectedAsync(async pair =>
     {
         var a = pair.A;
@@ -93,7 +93,7 @@ public sealed class ReplacedPrimaryTests
             return crashed;
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_override_returns_an_unlisted_secondary_to_its_cut_and_the_former_primary_does_not_follow_it() =>
         ProtectedAsync(async pair =>
         {

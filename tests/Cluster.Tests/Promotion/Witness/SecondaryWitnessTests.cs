@@ -24,7 +24,7 @@ namespace Baton.Cluster.Tests.Promotion.Witness;
 /// <summary>What the secondary, <c>b</c>, does with the witness.</summary>
 public sealed class SecondaryWitnessTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task It_promotes_itself_and_then_takes_the_former_primary_as_its_secondary() => ProtectedAsync(async pair =>
     {
         var (b, configuration) = (pair.B, await pair.B.ConfigurationAsync());

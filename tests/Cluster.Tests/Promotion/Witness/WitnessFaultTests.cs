@@ -52,7 +52,7 @@ public sealed class WitnessFaultTests
             await pair.Cluster.EventuallyAsync("it follows", async () => await RoleAsync(isolated) == ClusterRole.Secondary);
         });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_lost_witness_stops_nothing_and_the_status_says_that_the_pair_is_unprotected() =>
         RunAsync(promotes: false, async (pair, load) =>
         {
@@ -70,7 +70,7 @@ public sealed class WitnessFaultTests
             witness.Heal();
         });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_failover_of_the_primary_s_metadata_leader_promotes_nobody() => RunAsync(promotes: false, async (pair, load) =>
     {
         var leader = await pair.Primary.LeaderAsync(MetadataChannel.Name);

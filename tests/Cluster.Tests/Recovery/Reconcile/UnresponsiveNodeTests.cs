@@ -12,7 +12,7 @@ public sealed class UnresponsiveNodeTests
 {
     private static readonly long ProbeTimeoutMs = (long)ReconcileOptions.Default.ProbeTimeout.TotalMilliseconds;
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Nodes_that_respond_are_done_while_the_other_half_hangs_and_the_next_pass_skips_that_half() =>
         Passes.RunAsync(4, [], async cluster =>
         {
