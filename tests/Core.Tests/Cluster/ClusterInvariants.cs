@@ -20,7 +20,7 @@ public sealed class ClusterInvariants
             // Those that say that they cannot lead are no choice.
             || after.Nodes.All(n => !n.Value.IsCandidate || n.Key == before.Channels[c.Key].Leader || before.Channels[c.Key].Declined?.Contains(n.Key, StringComparer.Ordinal) == true)));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_channel_is_offline_only_while_no_node_lives() => ClusterStories.Always((_, _, _, after) =>
         after.Channels.Values.All(c => c.Offline == !after.Nodes.Values.Any(n => n.IsLive)));
 
@@ -36,11 +36,11 @@ public sealed class ClusterInvariants
         && owners.Distinct(StringComparer.Ordinal).Count() == owners.Count
         && owners.All(after.Nodes.ContainsKey)));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void The_version_rises_by_one_with_every_change_and_stays_without() => ClusterStories.Always((before, _, _, after) =>
         ReferenceEquals(before, after) ? Text(before) == Text(after) : after.Version == before.Version + 1 && Text(before with { Version = after.Version }) != Text(after));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void The_same_input_gives_the_same_state_however_its_entries_are_ordered() => ClusterStories.Always((before, step, at, after) =>
         Text(step.Apply(before with { Nodes = Reversed(before.Nodes), Channels = Reversed(before.Channels) }, at)) == Text(after));
 
@@ -52,11 +52,11 @@ public sealed class ClusterInvariants
         || step.What.Split(' ')[0] is "join" or "cannot" or "recovered" or "repair" or "rebalance"
         || ReferenceEquals(step.Apply(after, at), after));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void The_state_is_kept_as_json_and_comes_back_the_same() => ClusterStories.Always((_, _, _, after) =>
         JsonSerializer.Serialize(JsonSerializer.Deserialize<ClusterState>(JsonSerializer.Serialize(after, BatonJson.Options), BatonJson.Options), BatonJson.Options) == JsonSerializer.Serialize(after, BatonJson.Options));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void What_a_node_is_told_to_own_is_what_the_state_gives_it() => ClusterStories.Always((_, _, _, after) => after.Nodes.All(n =>
         Assignments.For(after, n.Key).Select(a => (a.Channel, a.Role)).Order().SequenceEqual(after.Channels
             .Where(_ => n.Value.IsLive)

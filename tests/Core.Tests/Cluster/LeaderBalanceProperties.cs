@@ -122,7 +122,7 @@ public sealed class LeaderBalanceProperties
         }
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Ten_thousand_channels_that_a_node_cannot_lead_are_spread_evenly_over_those_that_have_not_declined_them()
     {
         var nodes = Enumerable.Range(0, 101).Select(i => $"n{i:000}").ToArray();

@@ -44,10 +44,10 @@ public sealed class RebalancePlannerTests
 
     private static void CheckEach(Func<ClusterState, LeaderPolicy, bool> holds) => Check(s => holds(s, LeaderPolicy.Spread) && holds(s, LeaderPolicy.PreferCoordinator));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Planning_on_what_was_planned_gives_nothing() => CheckEach((s, policy) => RebalancePlanner.Plan(RebalancePlanner.Plan(s, policy).After, policy).IsEmpty);
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void The_same_state_has_the_same_plan_however_its_entries_are_ordered() => CheckEach((s, policy) =>
         Text(RebalancePlanner.Plan(s, policy)) == Text(RebalancePlanner.Plan(s with { Nodes = Reversed(s.Nodes), Channels = Reversed(s.Channels) }, policy)));
 
@@ -102,7 +102,7 @@ public sealed class RebalancePlannerTests
         return (moved, at.Holds && marked != at.State && s.Nodes[move.To].IsCandidate && SharedZones(moved, move.Channel) <= SharedZones(at.State, move.Channel));
     }).Holds);
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void At_no_point_of_a_plan_has_a_channel_fewer_live_copies_than_before_and_none_that_is_offline_changes() => CheckEach((s, policy) =>
     {
         var at = s;

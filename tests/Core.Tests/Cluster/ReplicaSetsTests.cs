@@ -181,7 +181,7 @@ public sealed class ReplicaSetsTests
         Assert.Same(none, Repair(none, []));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Repairing_twice_changes_nothing_the_second_time_and_touches_no_leader() => ClusterStories.Always((_, step, at, after) =>
     {
         foreach (var following in Enum.GetValues<FollowState>())

@@ -86,7 +86,7 @@ public sealed class AppendFramesTests
         }
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

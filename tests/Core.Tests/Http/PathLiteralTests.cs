@@ -28,7 +28,7 @@ public sealed partial class PathLiteralTests
     [InlineData("""Throw("call /status/lag instead")""", false)]
     public void A_path_is_recognised(string line, bool isPath) => Assert.Equal(isPath, HasPath(line));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void No_program_spells_out_a_path()
     {
         var found =

@@ -15,7 +15,7 @@ public sealed class IdleStateTests
 
     private readonly TestCoordinator _a = new();
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Offsets_make_room_only_after_a_week_and_a_group_without_any_at_once()
     {
         var state = _a.State.With([new DeleteConsumerGroup("g"), .. Group("billing", 3), .. Group("empty", 0)]);
@@ -32,7 +32,7 @@ public sealed class IdleStateTests
         Assert.Equal(3, Idle(state).Kept(GroupCaps.Offsets, due, Week) - Idle(state).Kept(GroupCaps.Offsets, late, Week));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_full_table_evicts_the_oldest_idle_groups_and_none_that_is_in_use()
     {
         _a.Begin(_a.Init(), 1, []);

@@ -234,7 +234,7 @@ public sealed class MetadataCodecTests
         }
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_flipped_bit_gives_a_command_or_one_of_the_two_errors()
     {
         foreach (var bytes in Golden.Select(g => Encoding.UTF8.GetBytes(g.Data.Item1)))

@@ -19,7 +19,7 @@ public sealed class MetadataProperties
             return Same(Catalogue.Of(s.Commands), half.With(s.Commands.Skip(s.Cut)));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Any_commands_do_as_well_and_each_refused_one_moves_the_LSN_only() => Check(
         from series in Series from cut in Gen.Choose(0, 80) select (series, cut),
         ((MetadataCommand[] Commands, int Cut) s) =>

@@ -37,7 +37,7 @@ public sealed class MetadataStateTests
         Assert.Equal("a-0-g2", late.With(new AssignPartition("a", 0, "a-0-g2", ["n1"], "n1", 1)).Topics["a"].Partitions[0].Channel);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_generation_that_is_forgotten_never_comes_again()
     {
         // One name at generation 3, then as many deletions of others as are remembered.

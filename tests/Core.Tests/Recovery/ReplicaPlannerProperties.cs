@@ -170,7 +170,7 @@ public sealed class ReplicaPlannerProperties
             Now - c.Beats[node].At < Timeout ? c.Beats[node].Channels.LastOrDefault(s => s.Name == channel && s.Role == role) : null;
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_plan_changes_no_leader_or_term_and_the_next_one_changes_nothing() => Check(c =>
     {
         var after = c.Plan().State;
@@ -191,7 +191,7 @@ public sealed class ReplicaPlannerProperties
     public void There_are_never_more_new_sessions_than_there_is_room() => Check(c =>
         Assert.True(c.Intents().Sum(i => i.RecoveryTargets.Count) <= Math.Max(0, c.AtOnce - c.Active)));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void An_intent_in_force_is_asked_for_no_more_but_for_what_there_was_no_room_for() => Check(c =>
     {
         var after = c.Applied();

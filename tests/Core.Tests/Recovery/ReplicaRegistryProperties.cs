@@ -28,7 +28,7 @@ public sealed class ReplicaRegistryProperties
             [.. Ids.Where((_, i) => listed[i]).Select(id => new AssignedReplica(id, Endpoint(id, versions[Array.IndexOf(Ids, id)])))],
             Ids.Where((_, i) => targets[i] is not null).ToDictionary(id => id, id => targets[Array.IndexOf(Ids, id)]!.Value, StringComparer.Ordinal)));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void The_same_intent_twice_changes_nothing() => Always((registry, drawn, _) =>
     {
         registry.Apply(drawn.Intent);
@@ -55,7 +55,7 @@ public sealed class ReplicaRegistryProperties
         Assert.DoesNotContain(now.Channels, c => c.Senders.Any(s => s.HasActiveSession && s.Session!.Epoch != c.Epoch));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_late_intent_changes_nothing_and_an_epoch_never_falls() => Always((registry, drawn, before) =>
     {
         var epoch = EpochOf(before, drawn.Intent.Channel);
@@ -66,7 +66,7 @@ public sealed class ReplicaRegistryProperties
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_registry_read_back_from_its_state_does_what_the_registry_does() => Always((registry, drawn, _) =>
     {
         var (other, log) = (registry.State, new RecoveryLog());

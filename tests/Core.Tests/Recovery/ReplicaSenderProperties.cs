@@ -95,14 +95,14 @@ public sealed class ReplicaSenderProperties
         Assert.True(step.Violation == BudgetViolation.None || !before.Session!.HasConverged);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void What_is_left_of_a_sender_as_JSON_goes_on_like_the_sender() => Always((before, call, id, step) =>
     {
         Assert.Equal(before, Kept(before));
         Assert.Equal(step, call.Make(Kept(before), id));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void The_series_reach_every_state_every_phase_and_both_ends_of_a_rebuild()
     {
         var all = Enum.GetValues<ReplicaProgress>().Except([ReplicaProgress.Degraded]).Cast<object>()

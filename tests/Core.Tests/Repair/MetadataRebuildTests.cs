@@ -14,7 +14,7 @@ public sealed class MetadataRebuildTests
     private static readonly DateTimeOffset Now = Catalogue.At(1_000);
     private static readonly string[] TopicNames = ["a", "b", "Upper"];
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Whatever_is_lost_each_topic_keeps_its_id_and_logs_and_no_later_topic_gets_a_stored_log()
     {
         for (var seed = Seeds.First; seed < Seeds.First + 1_000; seed++)

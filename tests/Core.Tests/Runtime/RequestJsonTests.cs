@@ -74,7 +74,7 @@ public sealed class RequestJsonTests
             StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Whatever_was_sent_comes_back_cut_short()
     {
         var name = new string('n', 8_000_000);

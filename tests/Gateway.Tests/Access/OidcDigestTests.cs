@@ -46,7 +46,7 @@ public sealed class OidcDigestTests
         Assert.Distinct(changes.Select(DigestOf), StringComparer.Ordinal);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_gateway_reports_it_in_its_health_and_whether_it_has_the_keys()
     {
         await using var issuer = await TestIssuer.StartAsync();

@@ -117,7 +117,7 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
         Assert.Equal("oid:ann", (await AuthenticateAsync(TestIssuer.Sign(claims, "first"))).Name);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_wrong_algorithm_signature_or_form_is_rejected()
     {
         var (claims, good) = (_issuer.Claims("app"), _issuer.Token("app").Split('.'));
@@ -186,7 +186,7 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
         Assert.Equal(("oid:app", true), (identity.Name, identity.IsSuperuser));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_new_key_works_at_once_and_a_withdrawn_one_ends_with_the_next_refresh()
     {
         await StartAsync();

@@ -18,7 +18,7 @@ public sealed class KafkaLimitTests : IDisposable
 {
     private readonly LogLines _log = new();
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(256 * 1024 * 1024, 100 * 1024 * 1024)]
     [InlineData(9_000_000, 9_000_000)]
     public async Task The_longest_request_is_served_and_a_longer_one_does_not_wait_for_memory(int budget, int longest)

@@ -20,7 +20,7 @@ public sealed class ShownTextTests
     private static readonly JsonSerializerOptions[] Producers =
         [new(), new() { WriteIndented = true, NewLine = "\r\n" }, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }];
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Any_piece_of_a_value_as_it_is_shown_finds_the_message()
     {
         var random = new Random(124);

@@ -38,7 +38,7 @@ public sealed class AccessTests(NodeFixture fixture) : IClassFixture<NodeFixture
         Assert.Equal((before.LastLsn, before.Term, before.Role), (after.LastLsn, after.Term, after.Role));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("open", """{"term":9}""")]
     [InlineData("close", """{"term":9}""")]
     [InlineData("control", "{}")]
@@ -52,7 +52,7 @@ public sealed class AccessTests(NodeFixture fixture) : IClassFixture<NodeFixture
         Assert.Equal(1, (await node.StatusAsync(channel)).Term);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("Bearer", "client-secret-of-the-tes")]
     [InlineData("Bearer", "client-secret-of-the-test2")]
     [InlineData("Bearer", "CLIENT-SECRET-OF-THE-TEST")]
@@ -69,7 +69,7 @@ public sealed class AccessTests(NodeFixture fixture) : IClassFixture<NodeFixture
         Assert.Empty((await node.ReadAsync(channel)).Messages);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_replication_secret_opens_replication_and_mirroring_and_nothing_else()
     {
         var channel = NodeFixture.NewChannel();

@@ -32,7 +32,7 @@ public sealed class HiddenRecordsTests(NodeFixture fixture) : IClassFixture<Node
         await _issuer.DisposeAsync();
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Only_the_superuser_reads_with_salvage()
     {
         foreach (var reader in new[] { Basic(Reader), $"Bearer {_issuer.Token("app", 600, "reader")}" })
@@ -48,7 +48,7 @@ public sealed class HiddenRecordsTests(NodeFixture fixture) : IClassFixture<Node
         }
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_user_who_asks_for_a_replica_is_sent_to_the_leader()
     {
         await _scene.AddAsync("n2");

@@ -146,7 +146,7 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
         (new RemoveNode("gone"), []),
     ];
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Each_route_is_allowed_with_its_right_and_forbidden_with_every_other()
     {
         await using var scene = await StartAsync();
@@ -169,7 +169,7 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
         }
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Each_command_is_allowed_with_its_right_and_forbidden_with_every_other()
     {
         await using var scene = await StartAsync();

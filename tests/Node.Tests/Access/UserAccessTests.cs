@@ -19,7 +19,7 @@ public sealed class UserAccessTests(NodeFixture fixture) : IClassFixture<NodeFix
     private const string Alice = "alice";
     private const string Message = """{"messages":[{"payload":"YQ=="}]}""";
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_new_user_and_a_new_acl_work_at_once_at_a_follower()
     {
         await using var scene = await StartAsync(nodes: 2, new CreateTopic("t"));
@@ -36,7 +36,7 @@ public sealed class UserAccessTests(NodeFixture fixture) : IClassFixture<NodeFix
         await TestNode.ProblemAsync(wrong, ApiErrorCode.Unauthorized);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Without_a_metadata_leader_known_rights_work_and_rejections_become_503()
     {
         await using var scene = await StartAsync(nodes: 1, new CreateTopic("t"), new CreateAcls([OnTopic(Alice, Describe, "t")]));
@@ -61,7 +61,7 @@ public sealed class UserAccessTests(NodeFixture fixture) : IClassFixture<NodeFix
         Assert.Contains("has not loaded the metadata", problem.Detail, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("MyTopic")]
     [InlineData("page_views")]
     [InlineData("orders")]
@@ -150,7 +150,7 @@ public sealed class UserAccessTests(NodeFixture fixture) : IClassFixture<NodeFix
         Assert.Equal("MyGroup", RequiredRight.OnGroup(Read, id, state).Name);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_first_append_creates_its_topic_under_its_kafka_name_only_with_create()
     {
         await using var scene = await StartAsync(nodes: 2, new CreateAcls([OnTopic(Alice, Write, Acl.Wildcard)]));
@@ -183,7 +183,7 @@ public sealed class UserAccessTests(NodeFixture fixture) : IClassFixture<NodeFix
         Assert.Equal(2, (await CatalogueScene.ReadAsync(node, "topics")).Topics!.Count);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Lists_configs_and_offsets_show_only_what_the_user_may_describe_also_when_forwarded()
     {
         var config = new Dictionary<string, string>(StringComparer.Ordinal) { ["owner"] = "x" };
@@ -214,7 +214,7 @@ public sealed class UserAccessTests(NodeFixture fixture) : IClassFixture<NodeFix
         }
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_producer_id_deduplicates_only_the_writes_of_its_own_user_through_any_node()
     {
         const string Stamped = """{"messages":[{"payload":"YQ=="}],"producer":{"id":"p","sequence":7}}""";

@@ -168,7 +168,7 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
         await TestNode.ProblemAsync(scene.Node.Client.GetAsync("route?look=perhaps"), ApiErrorCode.InvalidArgument);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_node_shows_the_cluster_to_clients_and_says_when_it_cannot()
     {
         await using var scene = await Scene.StartAsync(fixture, "node-2");

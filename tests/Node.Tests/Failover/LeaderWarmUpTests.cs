@@ -14,7 +14,7 @@ public sealed class LeaderWarmUpTests(NodeFixture fixture) : IClassFixture<NodeF
 
     public void Dispose() => _log.Dispose();
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_load_takes_every_partition_over_from_a_state_that_has_records()
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1), TestMachine.Time);
@@ -28,7 +28,7 @@ public sealed class LeaderWarmUpTests(NodeFixture fixture) : IClassFixture<NodeF
             line.Contains(opened, StringComparison.Ordinal) && !line.Contains("snapshot at offset -1 ", StringComparison.Ordinal)));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_node_warms_up_if_it_is_set_to_and_shows_no_other_sign_of_it(bool isSet)
@@ -48,7 +48,7 @@ public sealed class LeaderWarmUpTests(NodeFixture fixture) : IClassFixture<NodeF
         Assert.Empty(plane.Queue.Reports);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_leader_warms_up_only_when_it_no_longer_leads()
     {
         await using var plane = await TestControlPlane.StartAsync(fixture);

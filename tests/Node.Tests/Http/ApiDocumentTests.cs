@@ -8,7 +8,7 @@ namespace Baton.Node.Tests.Http;
 /// <summary><c>docs/openapi.yaml</c> says what a node answers.</summary>
 public sealed class ApiDocumentTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task It_has_every_path_of_a_node_with_its_secret_and_its_query_and_no_other()
     {
         await using var app = NodeApplication.Build([], builder => builder.Configuration.AddInMemoryCollection(NodeSettingsTests.Good()));

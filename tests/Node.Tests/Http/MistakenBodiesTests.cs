@@ -21,7 +21,7 @@ public sealed class MistakenBodiesTests(NodeFixture fixture) : IClassFixture<Nod
 
     private long _number = 1_000;
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task No_mistake_in_a_channels_body_is_a_fault_and_none_that_is_refused_writes()
     {
         string[] channels = ["plain", "begun", "txn", "switched", "followed-1", "followed-2", "followed-3"];
@@ -95,7 +95,7 @@ public sealed class MistakenBodiesTests(NodeFixture fixture) : IClassFixture<Nod
             new("replicas/plain/release", """{"sessionId":1}""", Takes: false));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task No_mistake_in_a_command_is_a_fault_and_none_that_is_refused_writes()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 1);

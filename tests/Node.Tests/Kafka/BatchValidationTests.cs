@@ -63,7 +63,7 @@ public sealed class BatchValidationTests(NodeFixture fixture) : IClassFixture<No
         Every.Item((await Node.ReadAsync(Channel)).Messages, m => Assert.Equal(written.AppendTimeMs, m.Kafka!.At.ToUnixTimeMilliseconds()));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(null, ChannelLimits.KafkaBatchBytes)]
     [InlineData("20000", 20_000)]
     [InlineData("3000000", 3_000_000)]
@@ -116,7 +116,7 @@ public sealed class BatchValidationTests(NodeFixture fixture) : IClassFixture<No
         Assert.Equal(2, (await AppendAsync(Batch((1, "k")), sequence: 1)).FirstLsn);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Records_that_cannot_be_unpacked_are_rejected_and_those_too_large_to_check_only_where_the_policy_needs_them()
     {
         await CreateAsync();

@@ -15,7 +15,7 @@ public sealed class KafkaGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
 {
     private const string Group = "My App";
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Members_and_offsets_outlive_the_catalogues_leader_without_a_new_sharing()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, 3, ("Metadata:GroupDelayMs", "0"));
@@ -62,7 +62,7 @@ public sealed class KafkaGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
         Assert.Equal([KafkaError.None, KafkaError.GroupIdNotFound], deleted.Results.Select(r => r.Error));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_late_attempt_does_not_overwrite_a_later_commit_of_its_connection_even_at_the_next_leader()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, 3);

@@ -14,7 +14,7 @@ namespace Baton.Node.Tests.Kafka;
 /// <summary>A consumer whose records are neither flushed nor in its leader's memory.</summary>
 public sealed class LaggingConsumerTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(true, 0)]
     [InlineData(false, 320)]
     public async Task After_a_failover_the_ends_an_offset_by_time_and_a_committed_fetch_take_few_blocks(bool hasReplica, int maxBlocks)

@@ -13,7 +13,7 @@ namespace Baton.Node.Tests.Kafka;
 /// <summary>A batch of the highest <c>max.message.bytes</c> reaches every copy of its log.</summary>
 public sealed class LargestBatchTests(AzureNodeFixture fixture) : IClassFixture<AzureNodeFixture>
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_replica_gets_it_from_the_storage_and_from_the_feed()
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
@@ -30,7 +30,7 @@ public sealed class LargestBatchTests(AzureNodeFixture fixture) : IClassFixture<
         Assert.Equal(await scene.StoredAsync(), await scene.OnDiskAsync());
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Replication_of_channels_ships_it()
     {
         await using var scene = await CdcScene.SetAsync(fixture);

@@ -24,7 +24,7 @@ public sealed class NewProducerTests(NodeFixture fixture) : IClassFixture<NodeFi
 
     public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_new_producer_starts_at_sequence_0_although_it_is_older_than_its_topic()
     {
         var producer = await TestProducer.IssueIdAsync(_scene.Follower);
@@ -36,7 +36,7 @@ public sealed class NewProducerTests(NodeFixture fixture) : IClassFixture<NodeFi
         Assert.Null(await partition.ProduceAsync(producer, sequence: 1));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_new_transactional_producer_starts_at_sequence_0()
     {
         var partition = await CreateTopicAsync();
@@ -46,7 +46,7 @@ public sealed class NewProducerTests(NodeFixture fixture) : IClassFixture<NodeFi
         Assert.Null(await partition.ProduceAsync(txn.ProducerId, sequence: 0, txn.Id));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_next_leader_tells_an_expired_producer_from_a_new_one()
     {
         var partition = await CreateTopicAsync();
@@ -63,7 +63,7 @@ public sealed class NewProducerTests(NodeFixture fixture) : IClassFixture<NodeFi
         Assert.Null(await partition.ProduceAsync(expired, sequence: 1));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Only_an_older_producer_skips_sequences_in_a_topic_that_was_created_again_after_the_clock_went_back()
     {
         await CreateTopicAsync();

@@ -31,7 +31,7 @@ public sealed class OffsetsByTimeTests(NodeFixture fixture) : IClassFixture<Node
 
     public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("the journal")]
     [InlineData("a checkpoint")]
     [InlineData("a snapshot")]
@@ -65,7 +65,7 @@ public sealed class OffsetsByTimeTests(NodeFixture fixture) : IClassFixture<Node
         }
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_log_whose_snapshot_has_no_index_is_read_once()
     {
         await _scene.Led.Snapshots.WriteAsync(default);

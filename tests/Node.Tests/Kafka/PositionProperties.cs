@@ -19,7 +19,7 @@ public sealed class PositionProperties(NodeFixture fixture) : IClassFixture<Node
 
     public static TheoryData<int> Runs() => [.. Enumerable.Range(1, Sampled.Count(4, all: 30))];
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [MemberData(nameof(Runs))]
     public async Task A_consumer_is_out_of_range_only_if_it_missed_a_message_and_otherwise_stops_exactly_at_the_end(int seed)
     {

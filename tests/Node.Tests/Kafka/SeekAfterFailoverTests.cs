@@ -5,7 +5,7 @@ namespace Baton.Node.Tests.Kafka;
 
 public sealed class SeekAfterFailoverTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_fetch_without_a_size_limit_reads_under_8_MiB_of_the_old_leaders_journal()
     {
         // A flush would be due at 16 MiB.

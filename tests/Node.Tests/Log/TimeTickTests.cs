@@ -85,7 +85,7 @@ public sealed class TimeTickTests(AzureNodeFixture fixture) : IClassFixture<Azur
     }
 
     /// <summary>Against the dates of storage and control plane.</summary>
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(1)]
     [InlineData(-1)]
     public async Task A_leader_whose_clock_is_a_day_off_from_the_start_or_for_a_moment_stamps_by_the_others(int days)

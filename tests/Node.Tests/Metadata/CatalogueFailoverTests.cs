@@ -15,7 +15,7 @@ namespace Baton.Node.Tests.Metadata;
 
 public sealed class CatalogueFailoverTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Commands_sent_through_a_failover_are_answered_by_the_next_leader_once_each_and_no_client_hears_of_leaders()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture);
@@ -142,7 +142,7 @@ public sealed class CatalogueFailoverTests(NodeFixture fixture) : IClassFixture<
         await TestNode.ProblemAsync(node.Client.GetAsync("metadata/topics?local=true"), ApiErrorCode.Unavailable);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_copy_that_differs_from_the_leaders_is_found_and_made_anew_from_the_log()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2);
@@ -183,7 +183,7 @@ public sealed class CatalogueFailoverTests(NodeFixture fixture) : IClassFixture<
         Assert.Null(await services.GetRequiredService<AntiEntropy>().CompareAsync(leader, CancellationToken.None));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task With_Quorum_an_answer_waits_for_a_majority_and_without_one_says_what_stands_in_the_log()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, 3, ("Metadata:Commit", "Quorum"), ("Metadata:QuorumTimeoutMs", "500"), ("Metadata:ForwardTimeoutMs", "800"));

@@ -12,7 +12,7 @@ namespace Baton.Node.Tests.Metadata;
 
 public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Any_node_takes_a_command_and_every_copy_has_what_it_did()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture);
@@ -47,7 +47,7 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
         Assert.Equal(status, response.StatusCode);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Of_two_topics_of_one_name_that_are_created_at_once_one_is_and_the_other_is_a_conflict()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2);
@@ -60,7 +60,7 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
         }
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Of_32_callers_at_once_by_command_and_by_first_append_through_all_nodes_one_creates_the_topic_and_no_append_fails()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture);
@@ -106,7 +106,7 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
         Assert.Equal((before + 1, before + 2), (written.FirstLsn, written.LastLsn));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_topic_for_whose_partition_there_is_a_channel_that_is_no_topics_is_refused_and_changes_nothing()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2);
@@ -127,7 +127,7 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
         await CatalogueScene.WriteAsync(scene.Follower, new CreateTopic("taken", 1));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_topic_for_which_the_cluster_has_no_room_is_refused_and_changes_nothing()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 1);
@@ -243,7 +243,7 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
         await Eventually.HoldsAsync(async () => (await CatalogueScene.ReadAsync(scene.Leader, "topics/early")).Topic!.Partitions.All(p => p.Leader == "n1"), "its partitions have a leader");
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Topics_created_at_once_get_their_leaders_by_a_few_calls_together()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2);

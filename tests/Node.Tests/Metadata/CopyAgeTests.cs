@@ -7,7 +7,7 @@ namespace Baton.Node.Tests.Metadata;
 /// <summary>The age of a copy tells whether it may be behind, and not when somebody last wrote.</summary>
 public sealed class CopyAgeTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task While_nobody_writes_a_follower_stays_fresh_and_it_ages_when_it_has_lost_its_leader()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2, ("Follow:FeedIdleMs", "20"));

@@ -11,7 +11,7 @@ public sealed class DeletedChannelsTests(NodeFixture fixture) : IClassFixture<No
 {
     private static readonly BatchHeader ToOldLog = new(Channel, 0, null, false);
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Once_a_topic_is_created_again_a_leader_with_stale_metadata_accepts_nothing_for_the_old_one(bool inOneRequest)

@@ -16,7 +16,7 @@ public sealed class ForwardedWriteProperties(NodeFixture fixture) : IClassFixtur
     private const int Rounds = 12;
     private const int Writes = 16;
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(1)]
     [InlineData(2)]
     public async Task Every_acknowledged_write_is_in_the_log_once_where_its_answer_says(int seed)

@@ -6,7 +6,7 @@ namespace Baton.Node.Tests.Metadata;
 /// <summary>Writes above 4 MiB, the largest append that the model storage accepts.</summary>
 public sealed class LargeWriteTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Commands_above_4_MiB_are_written_together_and_reach_a_follower()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2);

@@ -7,7 +7,7 @@ namespace Baton.Node.Tests.Metadata;
 /// <summary>Leaders that lose what they lead while a client's request is with them: the client hears nothing of it.</summary>
 public sealed class LostLeadershipTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_topic_whose_leader_loses_the_metadata_between_its_creation_and_its_places_is_answered_once_the_next_leader_has_placed_it()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2);

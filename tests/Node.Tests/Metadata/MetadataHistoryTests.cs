@@ -23,9 +23,9 @@ public sealed class MetadataHistoryTests(NodeFixture fixture) : IClassFixture<No
     private readonly MetadataCalls _calls = new();
     private readonly List<(DateTimeOffset At, MetadataState State)> _past = [];
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("30000", "0")]
-    [InlineData("0", "30000")]
+    [ExtraData("0", "30000")]
     public async Task The_longest_window_is_exact_across_a_failover_and_what_is_older_is_deleted(string clusterMs, string topicMs)
     {
         await using var scene = await CatalogueScene.StartAsync(
@@ -49,7 +49,7 @@ public sealed class MetadataHistoryTests(NodeFixture fixture) : IClassFixture<No
         Assert.InRange((await SnapshotsAsync(scene)).Count, 15, 18);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_running_restore_keeps_its_time_beyond_the_window()
     {
         await using var scene = await CatalogueScene.StartAsync(
@@ -65,7 +65,7 @@ public sealed class MetadataHistoryTests(NodeFixture fixture) : IClassFixture<No
         await AssertExactAsync(scene.Leader, [_past[4]]);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Keeping_the_history_lists_each_container_once_and_reads_no_snapshot_within_the_window()
     {
         await using var scene = await StartWatchedAsync();
@@ -78,7 +78,7 @@ public sealed class MetadataHistoryTests(NodeFixture fixture) : IClassFixture<No
         await AssertExactAsync(await scene.AddAsync("n2"), [_past[^9], _past[70], _past[0]]);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("swept by an earlier version")]
     [InlineData("incomplete")]
     [InlineData("damaged")]
@@ -97,7 +97,7 @@ public sealed class MetadataHistoryTests(NodeFixture fixture) : IClassFixture<No
         await AssertExactAsync(scene.Leader, _past);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_repair_costs_only_the_history_of_the_lost_records(bool isFromMemory)
@@ -143,7 +143,7 @@ public sealed class MetadataHistoryTests(NodeFixture fixture) : IClassFixture<No
         Assert.Equal((last, null), (during.Groups["g"].OffsetOf("orders", 0), before.Groups["g"].OffsetOf("orders", 0)));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Replays_outlive_their_requests_and_run_one_at_a_time_in_a_bounded_queue()
     {
         await using var scene = await StartWatchedAsync();

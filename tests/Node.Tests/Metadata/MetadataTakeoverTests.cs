@@ -11,7 +11,7 @@ namespace Baton.Node.Tests.Metadata;
 
 public sealed class MetadataTakeoverTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_new_leader_reads_neither_snapshot_nor_segment_unless_its_replica_is_distrusted(bool isTrusted)

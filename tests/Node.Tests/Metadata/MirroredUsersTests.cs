@@ -13,7 +13,7 @@ public sealed class MirroredUsersTests(NodeFixture fixture) : IClassFixture<Node
 {
     private const string Token = TestNode.ReplicationSecret;
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Users_follow_the_primary_through_an_attach_a_promotion_a_failback_and_a_switchover()
     {
         await using var a = await StartAsync("a");

@@ -37,7 +37,7 @@ public sealed class SharedWritesTests(NodeFixture fixture) : IClassFixture<NodeF
 
     public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_commit_holds_while_its_completion_is_queued_and_when_that_is_lost(bool crashes)

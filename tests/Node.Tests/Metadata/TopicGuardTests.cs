@@ -14,7 +14,7 @@ namespace Baton.Node.Tests.Metadata;
 /// <summary>A gateway that has missed everything sends requests for the first topic <c>t</c>.</summary>
 public sealed class TopicGuardTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("renamed", false)]
     [InlineData("renamed", true)]
     [InlineData(null, true)]
@@ -43,7 +43,7 @@ public sealed class TopicGuardTests(NodeFixture fixture) : IClassFixture<NodeFix
         Assert.Equal(isStale ? null : 2, produced.Written?.FirstLsn);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_leader_that_knows_of_a_restore_only_by_its_term_serves_neither_id()
     {
         await using var topic = await StartAsync(fixture);

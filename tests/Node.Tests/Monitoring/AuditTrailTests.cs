@@ -15,7 +15,7 @@ namespace Baton.Node.Tests.Monitoring;
 
 public sealed class AuditTrailTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Each_change_is_recorded_once_with_the_caller_who_authenticated_at_any_node()
     {
         using var log = new LogLines();

@@ -52,7 +52,7 @@ public sealed class LagTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         Assert.Equal("2 1", await MessagesAsync(scene, 1, 2));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Any_node_reports_an_empty_group_and_a_partition_that_is_not_served_is_not_zero()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2);

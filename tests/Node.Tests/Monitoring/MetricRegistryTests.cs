@@ -46,7 +46,7 @@ public sealed class MetricRegistryTests
         Assert.Equal(62.002, families.Value("h_sum", ("a", "b")), precision: 6);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_node_shows_the_most_channels_that_a_cluster_may_have_and_another_node_shows_none_of_them()
     {
         var otherRegistry = TestMetrics.NewRegistry();

@@ -7,7 +7,7 @@ namespace Baton.Node.Tests.Monitoring;
 
 public sealed class PendingProblemsTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_topic_without_channels_is_listed_and_counted_until_it_has_them()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 1);

@@ -46,7 +46,7 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         await _a.DisposeAsync();
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("delete")]
     [InlineData("compact,delete")]
     public async Task A_commit_that_the_promotion_aborted_is_listed_whole_and_outlasts_the_mirrored_start_for_a_week(string policy)
@@ -77,7 +77,7 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         Assert.Equal(("", lsn + 1), (await SalvageAsync(_atA), _atA.Led.Log.FirstLsn));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false, "1 2")]
     [InlineData(true, "")]
     public async Task A_commit_without_a_marker_is_listed_unless_the_new_primary_completed_it(bool hasArrived, string listed)
@@ -98,7 +98,7 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         Assert.Equal((listed, hasArrived ? "1 2" : ""), (await SalvageAsync(_atA), await _atB.ReadAsync()));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_promoted_cluster_lists_what_its_cut_set_aside_and_compaction_keeps_it()
     {
         await CommitAsync(_producer, _atA, "k=kept");
@@ -116,7 +116,7 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         Assert.Equal(("kept", "1 2", "1 2"), (await _atB.ReadAsync(), await SalvageAsync(_atB), await SalvageAsync(_atA)));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_failback_continues_a_topic_whose_transactions_the_new_primary_has_compacted()
     {
         await CommitAsync(_producer, _atA, "k=1");
@@ -138,7 +138,7 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         Assert.NotEqual(0, _atB.Led.Mirror.RemovedTombstoneLsn);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Lost_messages_in_a_page_stay_until_over_256_deleted_segments_follow_them()
     {
         await _a.Leader.AppendAsync(_atA.Channel, "arrived");

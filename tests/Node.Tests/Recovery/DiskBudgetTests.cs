@@ -13,7 +13,7 @@ public sealed class DiskBudgetTests(NodeFixture fixture) : IClassFixture<NodeFix
 
     private static readonly (string, string) SmallBudget = ("Replicas:MaxBytes", Budget.ToString(CultureInfo.InvariantCulture));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Replicas_follow_within_the_budget_and_then_lead_with_every_message()
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);

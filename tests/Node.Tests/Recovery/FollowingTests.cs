@@ -10,7 +10,7 @@ public sealed class FollowingTests(NodeFixture fixture) : IClassFixture<NodeFixt
 {
     private static readonly (string, string)[] FewAttempts = [("Wal:MaxAttempts", "2"), ("Wal:RetryDelayMs", "1")];
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(ReplicaMode.Sync)]
     [InlineData(ReplicaMode.Async)]
     public async Task A_replica_that_follows_under_load_ends_with_the_log_record_for_record(ReplicaMode mode)

@@ -16,7 +16,7 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     private static readonly (string, string)[] NoTimeouts =
         [("Follow:SilenceMs", "600000"), ("Follow:RetryDelayMs", "10"), ("Follow:RetryMaxDelayMs", "100")];
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Many_channels_change_leader_with_one_connection_to_each_and_no_storage_call_of_the_follower()
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
@@ -96,7 +96,7 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         }
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_rebuild_of_more_than_one_read_makes_no_storage_call_of_the_follower()
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);

@@ -131,7 +131,7 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
         Assert.Equal((long)(await scene.StoredAsync())[^1].Crc, (await steps.HandshakeAsync(1)).LastCrc);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(ReplicaRebuildRequest.FullBase)]
     [InlineData(ReplicaRebuildRequest.SnapshotTail)]
     public async Task A_replica_below_the_history_waits_to_be_rebuilt(string source)

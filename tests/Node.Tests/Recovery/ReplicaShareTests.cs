@@ -36,7 +36,7 @@ public sealed class ReplicaShareTests(NodeFixture fixture) : IClassFixture<NodeF
         Assert.Equal(await scene.StoredAsync(), await scene.OnDiskAsync());
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_session_fetches_only_the_share_of_a_replica_that_is_far_behind_or_rebuilt()
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);

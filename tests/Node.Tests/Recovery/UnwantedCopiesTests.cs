@@ -25,7 +25,7 @@ public sealed class UnwantedCopiesTests(NodeFixture fixture) : IClassFixture<Nod
     public void A_copy_is_wanted_where_the_state_gives_it_to_the_node_or_nobody_leads_the_channel(string? channel, bool wanted) =>
         Assert.Equal(wanted, UnwantedCopies.IsWanted(Topology(channel is null ? [] : [("ch", channel)]), Self, "ch"));
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_copy_of_a_channel_that_is_gone_or_others_is_deleted_also_where_the_node_was_down_then(bool wasDown)
@@ -53,7 +53,7 @@ public sealed class UnwantedCopiesTests(NodeFixture fixture) : IClassFixture<Nod
         Assert.Equal(await scene.StoredAsync(), await scene.OnDiskAsync());
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("the channel is offline")]
     [InlineData("the copy is still this node's")]
     [InlineData("the state cannot be read")]

@@ -16,7 +16,7 @@ public sealed class EveryBlobTests(NodeFixture fixture, ITestOutputHelper output
 
     private static readonly string[] Channels = [Copied, Compacted, Idle];
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Each_blob_costs_only_the_records_that_the_repair_reports(bool deletes)

@@ -59,7 +59,7 @@ public sealed class RepairTests(NodeFixture fixture) : IClassFixture<NodeFixture
         Assert.Equal(["loses offset 1", "loses offset 3"], Assert.Single(await scene.RepairAsync()).Effects(inOffsets: true));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_repair_that_stops_at_any_storage_call_can_be_repeated()
     {
         await using var scene = await RepairScene.StartAsync(fixture);
@@ -161,7 +161,7 @@ public sealed class RepairTests(NodeFixture fixture) : IClassFixture<NodeFixture
         Assert.Equal(["in memory"], await next.TextsAsync(Channel));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Metadata_whose_segment_is_deleted_is_restored_from_memory(bool isLeaderLost)

@@ -60,7 +60,7 @@ public sealed class RestoreWindowTests(NodeFixture fixture) : IClassFixture<Node
         Assert.False(await _scene.StoresAsync("secret"));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("retention.ms=-1", false)]
     [InlineData(Table, false)]
     [InlineData(Table, true)]
@@ -172,7 +172,7 @@ public sealed class RestoreWindowTests(NodeFixture fixture) : IClassFixture<Node
         Assert.Equal(["a", "b"], (await _scene.RestoreAsync(at)).Select(m => m.Key));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
@@ -221,7 +221,7 @@ public sealed class RestoreWindowTests(NodeFixture fixture) : IClassFixture<Node
         }
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_leader_that_fails_at_any_call_loses_no_restorable_record_and_leaves_none_behind(bool isReplaced)
@@ -234,7 +234,7 @@ public sealed class RestoreWindowTests(NodeFixture fixture) : IClassFixture<Node
         }
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(Table)]
     [InlineData("retention.ms=60000")]
     public async Task The_window_adds_no_billed_write_and_no_entry_to_the_manifest_and_keeps_a_day_of_removals(string configs)

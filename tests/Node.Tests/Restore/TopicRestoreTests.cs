@@ -55,7 +55,7 @@ public sealed class TopicRestoreTests(NodeFixture fixture) : IClassFixture<NodeF
         Assert.Equal(["new"], await Leader.TextsAsync("t-0-g2"));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(null, false, 0, 1)]
     [InlineData(null, true, 7, 2)]
     [InlineData("other", false, 0, 2)]
@@ -94,7 +94,7 @@ public sealed class TopicRestoreTests(NodeFixture fixture) : IClassFixture<NodeF
         await AssertContinuesAsync();
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_sweep_that_is_about_to_erase_the_logs_loses_to_a_restore_which_the_next_leader_completes()
     {
         await DeleteAsync();

@@ -62,7 +62,7 @@ public sealed class NodeJobsTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         await ClearedAsync(node);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_disk_that_hangs_is_a_problem_until_it_responds()
     {
         var responds = new TaskCompletionSource();

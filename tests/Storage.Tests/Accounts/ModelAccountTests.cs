@@ -55,7 +55,7 @@ public sealed class ModelAccountTests
     public void An_address_in_which_the_SDK_would_take_the_account_for_a_container_is_refused() =>
         Assert.Throws<ArgumentException>(() => _account.ConnectionString(new("http://storage.invalid"), new("http://storage.invalid")));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task An_empty_blob_has_no_range_and_a_full_one_takes_no_block()
     {
         var blob = await NewBlobAsync(_storage);

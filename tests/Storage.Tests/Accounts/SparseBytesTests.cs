@@ -2,7 +2,7 @@ namespace Baton.Storage.Tests.Accounts;
 
 public sealed class SparseBytesTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Any_range_reads_as_it_was_appended()
     {
         var (random, sparse, plain) = (new Random(1), new SparseBytes(), new List<byte>());

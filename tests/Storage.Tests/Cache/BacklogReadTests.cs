@@ -8,7 +8,7 @@ public sealed class BacklogReadTests
     private readonly ModelWalStorage _model = new();
     private readonly JournalBlockReads _blocks = new();
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(1, 6_000, 10)]
     [InlineData(10, 600, 100)]
     public async Task The_first_fetch_of_all_partitions_reads_few_blocks(int partitions, int rounds, int bytes)
@@ -26,7 +26,7 @@ public sealed class BacklogReadTests
         Assert.Equal(0, others);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_read_waits_neither_for_the_load_of_the_backlog_nor_for_its_own_earlier_windows()
     {
         await LeaveBacklogAsync(partitions: 1, rounds: 600, bytes: 10);

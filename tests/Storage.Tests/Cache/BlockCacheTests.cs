@@ -77,7 +77,7 @@ public sealed class BlockCacheTests
         Assert.InRange(calls, partitions, 3 * 3 * partitions);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_single_cold_reader_has_several_large_ranges_in_flight()
     {
         await StoreAsync(channels: 1, batches: 192, 256 * KiB);
@@ -193,7 +193,7 @@ public sealed class BlockCacheTests
         Every.Item(await node.FetchAsync(1, 10), entry => Assert.Equal(10, entry.Record.Payload.Length));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(0)]
     [InlineData(300 * KiB)]
     [InlineData(16 * MiB)]

@@ -177,7 +177,7 @@ public sealed class ReplicaStoreTests : IDisposable
         Assert.Equal(50, (await TextsAsync(next.Log("c"))).Count);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task After_any_changes_and_torn_writes_a_restart_finds_the_same_positions_and_records()
     {
         for (var seed = 0; seed < 200; seed++)

@@ -15,7 +15,7 @@ public sealed class StateRowHeadroomTests(ITestOutputHelper output)
     private const long MaxTerm = 1_000_000;
     private const long MaxLsn = 1_000_000_000_000;
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("partitions", 1, 20_000)]
     [InlineData("partitions", 2, 14_000)]
     [InlineData("partitions", 3, 11_000)]

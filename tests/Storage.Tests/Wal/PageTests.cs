@@ -21,7 +21,7 @@ public sealed class PageTests
 
     private IAppendBlobs Blobs => _model.Direct().Segments;
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
@@ -45,7 +45,7 @@ public sealed class PageTests
         }
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, false)]
@@ -69,7 +69,7 @@ public sealed class PageTests
         }
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("paging", "sweep")]
     [InlineData("paging", "roll and sweep")]
     [InlineData("paging", "erase")]
@@ -105,7 +105,7 @@ public sealed class PageTests
         }
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("root", false)]
     [InlineData("leaves", false)]
     [InlineData("all", false)]

@@ -52,7 +52,7 @@ public sealed class SplitBlockTests
         await AssertLogAsync("ch", "a", "b");
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

@@ -93,7 +93,7 @@ public sealed class WalDiscardTests(StorageFixture fixture) : IClassFixture<Stor
         Assert.Equal([_channel], await DiscardAsync(store));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(Loss.BeforeSending)]
     [InlineData(Loss.Answer)]
     public async Task Cut_short_at_any_write_the_next_look_ends_it(Loss loss)

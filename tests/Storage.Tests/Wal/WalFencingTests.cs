@@ -81,7 +81,7 @@ public sealed class WalFencingTests(StorageFixture fixture) : IClassFixture<Stor
         await winner.DisposeAsync();
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(Loss.BeforeSending)]
     [InlineData(Loss.Answer)]
     public async Task An_opener_stopped_at_any_call_loses_nothing_and_the_next_one_repairs_it(Loss loss)

@@ -90,7 +90,7 @@ public sealed class WalFormatTests
         }
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
@@ -147,7 +147,7 @@ public sealed class WalFormatTests
         Assert.Throws<WalFormatException>(() => WalBatchCodec.SizeOf(start));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(4)]
     [InlineData(5)]
     public void Random_records_survive(int seed)

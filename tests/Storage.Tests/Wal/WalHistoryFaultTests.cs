@@ -9,7 +9,7 @@ namespace Baton.Storage.Tests.Wal;
 /// <summary>Snapshot, trim, pin and release, with every single call of theirs lost in turn: either the intended end, or a channel that opens and reads right.</summary>
 public sealed class WalHistoryFaultTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(Loss.BeforeSending)]
     [InlineData(Loss.Answer)]
     public async Task Whichever_call_is_lost_the_end_is_the_intended_one(Loss loss)

@@ -18,7 +18,7 @@ public sealed class WalLimitsTests
 
     private readonly string _channel = WalTestExtensions.NewChannel();
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_hundred_thousand_blocks_are_spread_over_segments_below_the_limit_of_blocks()
     {
         const int Appends = 100_001;
@@ -53,7 +53,7 @@ public sealed class WalLimitsTests
         Assert.Contains("BlockCountExceedsLimit", fault.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_batch_that_would_cross_the_limit_of_bytes_goes_to_the_next_segment()
     {
         var storage = new LimitedStorage();

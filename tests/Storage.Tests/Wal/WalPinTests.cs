@@ -84,7 +84,7 @@ public sealed class WalPinTests(StorageFixture fixture) : IClassFixture<StorageF
         Assert.Single(WalPins.Add(full, new WalPin("more", 1, now.AddMinutes(3)), now.AddMinutes(2)).Pins);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

@@ -161,7 +161,7 @@ public sealed class WalStoreTests(StorageFixture fixture) : IClassFixture<Storag
         Assert.Equal("ef", string.Concat(await follower.ReadTextsAsync(_channel, 5)));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_reader_beside_a_busy_writer_sees_whole_batches_in_order()
     {
         var leader = await fixture.NewWalAsync(new WalOptions { MaxSegmentBlocks = 40, RetryDelayMs = 0 });

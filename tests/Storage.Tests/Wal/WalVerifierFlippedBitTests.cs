@@ -5,7 +5,7 @@ namespace Baton.Storage.Tests.Wal;
 /// <summary>Every single bit of a segment, flipped: found, located, and nothing else is lost.</summary>
 public sealed class WalVerifierFlippedBitTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Each_flipped_bit_of_a_sealed_segment_is_found_where_readers_stop_and_costs_its_own_batch_only()
     {
         var log = await TamperedLog.CreateAsync(batches: 22, inTail: 2);
@@ -13,7 +13,7 @@ public sealed class WalVerifierFlippedBitTests
         await FlipEachAsync(log, log.Sealed, (block, damage) => Assert.Equal(block.LastLsn, damage.LastMissingLsn));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Each_flipped_bit_of_an_open_segment_is_found_where_readers_stop_and_costs_its_own_batch_only()
     {
         var log = await TamperedLog.CreateAsync(batches: 12, inTail: 10);

@@ -11,7 +11,7 @@ public sealed class PartitionProperties
     /// <summary>A failure names its seed: set <c>BATON_SEED</c> to begin there.</summary>
     private static readonly int FirstSeed = Seeds.First + 1;
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Only_the_silent_are_reported_the_dead_are_in_time_and_a_channel_changes_hands_once_a_cooldown()
     {
         for (var seed = FirstSeed; seed < FirstSeed + Sampled.Count(100, 5_000); seed++)

@@ -2,7 +2,9 @@ namespace Baton.Core.Tests.Coordination.ModernGroups;
 
 public sealed class GroupModelTests
 {
-    private const int Seeds = 60, Steps = 2_000;
+    private const int Steps = 2_000, MaxSeedsToFindAFault = 300;
+
+    private static readonly int Seeds = Sampled.Count(20, all: 60);
 
     [Fact, Tier(Tier.Gate)]
     public void No_partition_has_two_owners_and_every_group_converges()
@@ -24,7 +26,7 @@ public sealed class GroupModelTests
     [InlineData(PlantedFault.LossyPromotionKeepsMembers)]
     [InlineData(PlantedFault.SwitchoverSkipsLastSync)]
     public void The_model_finds_a_planted_fault(PlantedFault fault) =>
-        Assert.Contains(Enumerable.Range(0, 5 * Seeds), seed => Run(seed, fault, out _) is not null);
+        Assert.Contains(Enumerable.Range(0, MaxSeedsToFindAFault), seed => Run(seed, fault, out _) is not null);
 
     private static string? Run(int seed, PlantedFault fault, out GroupModel model)
     {

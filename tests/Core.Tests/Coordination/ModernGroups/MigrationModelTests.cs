@@ -2,9 +2,11 @@ namespace Baton.Core.Tests.Coordination.ModernGroups;
 
 public sealed class MigrationModelTests
 {
-    private const int Seeds = 120, RollingRestarts = 4;
+    private const int RollingRestarts = 4, MaxSeedsToFindAFault = 1_200;
 
-    [Fact]
+    private static readonly int Seeds = Sampled.Count(40, all: 120);
+
+    [Fact, Tier(Tier.Gate)]
     public void No_partition_is_read_twice_in_rolling_restarts_and_every_one_is_read_after_them()
     {
         var conversions = 0;
@@ -18,9 +20,9 @@ public sealed class MigrationModelTests
         Assert.InRange(conversions, Seeds * RollingRestarts / 2, int.MaxValue);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void The_model_finds_an_upgrade_that_forgets_what_cooperative_members_are_revoking() =>
-        Assert.Contains(Enumerable.Range(0, 10 * Seeds), seed => Run(seed, new(seed, forgetsRevocations: true)) is not null);
+        Assert.Contains(Enumerable.Range(0, MaxSeedsToFindAFault), seed => Run(seed, new(seed, forgetsRevocations: true)) is not null);
 
     private static string? Run(int seed, MigrationModel model)
     {

@@ -136,7 +136,7 @@ public sealed class ReconcilerTests
         Assert.Equal(GroupError.FencedMemberEpoch, _rules.Heartbeat(mirrored, new("a", _told["a"].Epoch)).Error);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_hundred_members_that_join_one_by_one_write_in_proportion_to_what_moves()
     {
         _rules = new(new([Topic with { Partitions = 1_000 }], UserDirectory.Empty), 100) { SmallGroupSize = 100 };

@@ -81,7 +81,7 @@ public sealed class PartitionTransactionTests
         Assert.Equal([new LastCommit(2, 8)], _log.Machine.DescribeTransactions(new([], SinceTxnId: 1)).LastCommits);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_full_table_forgets_the_oldest_producer_without_an_open_transaction()
     {
         Produce(7, 1);

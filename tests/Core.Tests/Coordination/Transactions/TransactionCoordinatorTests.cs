@@ -41,7 +41,7 @@ public sealed class TransactionCoordinatorTests
         Assert.Equal(TransactionCaps.MetadataLength, _a.Rules.CommitOffsets(who, "g", offsets, _a.Version).Exceeded);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_full_table_serves_known_ids_and_evicts_the_oldest_without_a_transaction_for_a_new_one()
     {
         var first = _a.Begin(_a.Init("open"), 1, [Out0]) + 10;

@@ -7,7 +7,7 @@ namespace Baton.Core.Tests.Log.Channels;
 /// <summary>The end that Kafka's clients see, beside what a look at the whole log says.</summary>
 public sealed class ReadableEndsTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void After_any_history_both_ends_are_behind_the_last_message_that_is_shown() =>
         Prop.ForAll(RandomRequests.Series.ToArbitrary(), requests =>
     {

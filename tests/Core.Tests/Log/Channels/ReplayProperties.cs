@@ -61,7 +61,7 @@ public sealed class ReplayProperties
         return true;
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_checkpoint_never_goes_back_while_the_source_stays() => Check(channel =>
     {
         var machine = new ChannelMachine("b", "b-0", RandomRequests.Low);

@@ -6,7 +6,7 @@ namespace Baton.Core.Tests.Log.Channels;
 /// <summary>Any history, cut anywhere: what a snapshot taken at the cut gives back is the machine that was there.</summary>
 public sealed class SnapshotProperties
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_restored_machine_answers_every_later_request_as_the_one_that_read_the_whole_log() => Check((before, after) =>
     {
         var (read, restored) = (before.With(before.Replay()), before.With(Restored(before)));
@@ -21,7 +21,7 @@ public sealed class SnapshotProperties
         Assert.Equal(read.Machine.EncodeSnapshot(), restored.Machine.EncodeSnapshot());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_restored_machine_takes_the_rest_of_the_log_to_the_state_of_the_live_one() => Check((channel, after) =>
     {
         var (restored, cut) = (Restored(channel), channel.Log.Count);
@@ -39,7 +39,7 @@ public sealed class SnapshotProperties
         Assert.Equal(channel.Machine.EncodeSnapshot(), restored.EncodeSnapshot());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void The_same_state_gives_the_same_bytes_live_replayed_and_restored() => Check((channel, _) =>
     {
         var bytes = channel.Machine.EncodeSnapshot();
@@ -61,7 +61,7 @@ public sealed class SnapshotProperties
         },
         histories: 30);
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_snapshot_with_a_wrong_byte_gives_nothing_or_a_machine_that_writes_just_that_byte() => Check(
         (channel, _) =>
         {

@@ -14,7 +14,7 @@ public sealed class NewProducerProperties
 {
     private static readonly int FirstSeed = Seeds.First;
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_producer_always_goes_on_and_a_new_one_never_overtakes_its_first_batch()
     {
         var checks = new HashSet<string>(StringComparer.Ordinal);

@@ -35,7 +35,7 @@ public sealed class TimeIndexTests
         long StartOn(int day) => RetentionPlan.Of(index, week, 1, long.MaxValue, 0, day * Day).StartLsn;
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(100, 2_000)]
     [InlineData(16_000, 1)]
     [InlineData(1_000_000, 10)]

@@ -20,7 +20,7 @@ public sealed class AttachmentTests
         from steps in Step.ListOf(length)
         select (IEnumerable<(int, int, int, int)>)steps;
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void After_any_history_a_target_has_all_that_its_source_shows_and_nothing_twice() =>
         Prop.ForAll(Histories.ToArbitrary(), Gen.Choose(0, 2).ToArbitrary(), (steps, last) =>
     {

@@ -23,7 +23,7 @@ public sealed class CommitSpansTests
     [Fact]
     public void Of_a_position_before_what_it_was_told_of_it_cannot_say() => Assert.Null(new CommitSpans(10).NeededBehind(9));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void It_never_says_less_than_is_needed_and_exactly_that_while_it_has_room()
     {
         var random = new Random(7);

@@ -16,7 +16,7 @@ public sealed class DeliveryOrderProperties
         from keptBytes in Gen.Elements(0, 300, 1_500, 100_000)
         select (seed, maxRecords, maxBytes, keptBytes);
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_target_ends_with_what_committed_readers_of_the_source_see_in_order_and_once() => Check((source, fromLsn, way) =>
     {
         var (random, target) = (new Random(way.Seed), Target());
@@ -26,7 +26,7 @@ public sealed class DeliveryOrderProperties
         Assert.Empty(target.Machine.OpenTransactions);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Sending_any_part_again_changes_nothing() => Check((source, fromLsn, way) =>
     {
         var (random, target) = (new Random(way.Seed), Target());
@@ -44,7 +44,7 @@ public sealed class DeliveryOrderProperties
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void What_a_batch_covers_is_what_a_target_has_when_it_has_taken_it() => Check((source, fromLsn, way) =>
     {
         var target = Target();

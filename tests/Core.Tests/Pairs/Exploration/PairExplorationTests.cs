@@ -8,8 +8,8 @@ public sealed class PairExplorationTests(ITestOutputHelper output)
     [Theory, Tier(Tier.Gate)]
     [InlineData(Protected, 1)]
     [InlineData(Attached, 3)]
-    [InlineData(Switched, 3)]
-    [InlineData(Reattached, 3)]
+    [ExtraData(Switched, 3)]
+    [ExtraData(Reattached, 3)]
     [InlineData($"{Reattached}, {Protected}, {Switched}", 2)]
     public void Every_order_of_events_keeps_every_property(string start, int depth) => Explore(start, depth);
 

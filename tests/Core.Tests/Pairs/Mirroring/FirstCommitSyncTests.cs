@@ -19,7 +19,7 @@ public sealed class FirstCommitSyncTests
 
     public FirstCommitSyncTests() => _a.SetSync(SyncPhase.Off);
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(true)]
     [InlineData(false)]
     public void A_promotion_commits_only_where_it_loses_a_first_commit_however_the_cut_lags(bool hasCut)

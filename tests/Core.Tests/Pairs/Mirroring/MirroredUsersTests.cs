@@ -30,7 +30,7 @@ public sealed class MirroredUsersTests
             Assert.True(Commands(secondary, null, primary) is [SetCut { Staged: 0 }]);
         }).AssertHolds();
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Each_change_follows_removals_too() => Prop.ForAll(AnyCommand.ListOf().ToArbitrary(), commands =>
     {
         var (primary, secondary) = (Primary, Synced(MetadataState.Empty, null, Primary));
@@ -62,7 +62,7 @@ public sealed class MirroredUsersTests
         Assert.Equal(Seen(MetadataState.Empty), Seen(Synced(own, null, Primary.With(Put("ann"), new DeleteUser("ann")))));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_secondary_at_the_limits_takes_as_many_other_users_and_ACLs()
     {
         var primary = Full(Primary, "a");

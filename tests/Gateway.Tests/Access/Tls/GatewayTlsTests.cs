@@ -34,7 +34,7 @@ public sealed class GatewayTlsTests : IDisposable
         Assert.Equal("http", await gateway.Client.GetStringAsync(Messages));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_node_with_an_untrusted_certificate_gets_no_request_and_is_not_reported()
     {
         using var untrusted = new NewCertificate(NodeName);
@@ -73,7 +73,7 @@ public sealed class GatewayTlsTests : IDisposable
         Assert.False(await gateway.HasRetriedAsync("tls"));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_slow_handshake_is_a_slow_node_and_not_a_connect_timeout()
     {
         await using var silent = await Loopback.Shared.BindAsync(new IPEndPoint(IPAddress.Loopback, 0));

@@ -151,7 +151,7 @@ public sealed class LinkTests
         await Assert.ThrowsAsync<LinkException>(() => client.CallAsync(LinkApi.Fetch, [], default));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Damaged_frames_end_either_side_with_a_link_fault_and_leak_nothing()
     {
         var faults = new HashSet<LinkFault>();

@@ -50,7 +50,7 @@ public sealed class JournalledChannelTests(AzureNodeFixture fixture) : IClassFix
         await node.LeadsAsync(_channel, 1);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_channel_whose_own_log_fails_is_reported_alone_and_its_next_leader_has_its_records()
     {
         var (other, fault) = (NodeFixture.NewChannel(), new StorageFault { Only = _channel, Broken = true });

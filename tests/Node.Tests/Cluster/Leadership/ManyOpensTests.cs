@@ -84,7 +84,7 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
         Assert.Equal(0, node.Services.GetRequiredService<ChannelTable>().TermOrdered("ok"));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Twenty_thousand_channels_are_an_order_and_one_more_is_not()
     {
         await using var plane = await TestControlPlane.StartAsync(fixture);

@@ -33,10 +33,10 @@ public sealed class WritesInFlightTests(NodeFixture fixture) : IClassFixture<Nod
         Faulted,
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(Loss.Fenced, 1)]
-    [InlineData(Loss.Closed, 2)]
-    [InlineData(Loss.Faulted, 3)]
+    [ExtraData(Loss.Closed, 2)]
+    [ExtraData(Loss.Faulted, 3)]
     public async Task Sent_again_with_its_stamp_each_is_there_once_in_order_and_where_its_answer_says(Loss loss, int seed)
     {
         var random = new Random(Seeds.First + seed);

@@ -16,7 +16,7 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
 {
     private const string Group = CoordinatorScene.Group, Topic = TestProducer.Topic;
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_partition_moves_after_its_revocation_and_through_a_failover()
     {
         await using var scene = await StartAsync(nodes: 2);
@@ -74,7 +74,7 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
             scene, "offsets", 9, new OffsetFetchRequest("", null, [new(Group, memberId, epoch)], false))).Groups[0].Error;
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_group_whose_members_are_not_plain_consumers_changes_its_protocol_only_when_it_is_empty()
     {
         await using var scene = await StartAsync();
@@ -164,7 +164,7 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
         Assert.Empty(scene.Stored!.Members);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(PromotionMode.Lossless)]
     [InlineData(PromotionMode.Cut)]
     [InlineData(PromotionMode.KeepAll)]

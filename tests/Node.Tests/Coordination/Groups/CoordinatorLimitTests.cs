@@ -15,7 +15,7 @@ namespace Baton.Node.Tests.Coordination.Groups;
 
 public sealed class CoordinatorLimitTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_commit_above_a_limit_gets_a_permanent_error()
     {
         await using var a = await StartAsync(fixture, 1);
@@ -31,7 +31,7 @@ public sealed class CoordinatorLimitTests(NodeFixture fixture) : IClassFixture<N
         await AssertReportedAsync(a, GroupCaps.OffsetsPerGroup, GroupCaps.OffsetMetadata);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_member_above_a_limit_gets_a_permanent_error_and_status_names_its_group()
     {
         await using var a = await StartAsync(fixture, 1, ("Metadata:GroupMaxSize", "1"));

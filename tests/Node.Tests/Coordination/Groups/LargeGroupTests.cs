@@ -94,7 +94,7 @@ public sealed class LargeGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
         Assert.Equal(2_000, written.LastLsn - written.FirstLsn);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_late_retry_of_a_commit_above_one_block_overwrites_nothing()
     {
         await using var a = await StartAsync(fixture, 1);
@@ -109,7 +109,7 @@ public sealed class LargeGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
         Assert.InRange(a.Blocks.Max(), BlockBytes / 2, BlockBytes);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_group_of_500_members_on_200_topics_is_mirrored_and_survives_a_failover()
     {
         await using var a = await StartAsync(fixture, 1, ("Cluster:Id", "a"));

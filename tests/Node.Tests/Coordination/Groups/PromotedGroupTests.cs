@@ -36,7 +36,7 @@ public sealed class PromotedGroupTests(NodeFixture fixture) : IClassFixture<Node
         await _a.DisposeAsync();
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(PromotionMode.Lossless, KafkaError.None)]
     [InlineData(PromotionMode.Cut, KafkaError.UnknownMemberId)]
     public async Task A_member_continues_after_a_lossless_promotion_and_not_after_a_cut(PromotionMode mode, KafkaError error)
@@ -59,7 +59,7 @@ public sealed class PromotedGroupTests(NodeFixture fixture) : IClassFixture<Node
         Assert.Equal(KafkaError.None, await HeartbeatAsync(_a));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_member_gets_no_assignment_that_the_secondary_lacks_even_by_a_retry(bool hasRestarted)

@@ -47,7 +47,7 @@ public sealed class ConsistentCutTests(NodeFixture fixture) : IClassFixture<Node
         await _a.DisposeAsync();
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_promotion_returns_to_the_cut_that_a_stalled_partition_has_held(bool hasNewLeader)
@@ -77,7 +77,7 @@ public sealed class ConsistentCutTests(NodeFixture fixture) : IClassFixture<Node
         Assert.Equal(0, OfB.Transactions.Recovery.TornCount);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Keeping_all_voids_nothing_and_names_the_torn_transaction()
     {
         var stalled = await StallAndCommitAsync();
@@ -89,7 +89,7 @@ public sealed class ConsistentCutTests(NodeFixture fixture) : IClassFixture<Node
         Assert.NotEmpty(OfB.Transactions.Recovery.Torn);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_cut_and_the_start_go_on_when_the_stalled_partition_is_back()
     {
         var stalled = await StallAndCommitAsync();
@@ -101,7 +101,7 @@ public sealed class ConsistentCutTests(NodeFixture fixture) : IClassFixture<Node
         Assert.Equal(4, OfB.Groups.Values.Single().OffsetOf(TestProducer.Topic, 0)!.Offset);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Under_RPO_0_an_open_transaction_commits_at_the_promoted_cluster_behind_a_small_gap()
     {
         await _atA[_live].WriteAsync(await _producer.BeginAsync(_live), "k=2");

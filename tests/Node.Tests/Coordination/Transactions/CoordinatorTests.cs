@@ -29,7 +29,7 @@ public sealed class CoordinatorTests(NodeFixture fixture) : IClassFixture<NodeFi
 
     public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(true, "CompleteCommit", "0:a=1 |1", 41)]
     [InlineData(false, "CompleteAbort", "|2", -1)]
     public async Task Records_on_two_nodes_and_offsets_count_together_or_not_at_all(bool commit, string state, string consumed, long offset)
@@ -113,7 +113,7 @@ public sealed class CoordinatorTests(NodeFixture fixture) : IClassFixture<NodeFi
             r => Assert.Equal("InvalidTransactionState", r.Problem?.Code));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_next_coordinator_writes_the_markers_that_a_decided_transaction_lacks()
     {
         var producer = await StartAsync(nodes: 2);

@@ -82,7 +82,7 @@ public sealed class KafkaCleanupTests(NodeFixture fixture) : IClassFixture<NodeF
             (await TestNode.OkAsync<ChannelChecksum>(_scene.Leader.Client.GetAsync($"channels/{_log.Channel}/checksum?keys=true"))).Keys!;
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_last_abort_marker_stays_so_that_the_next_leader_has_the_same_end()
     {
         await _log.RunAsync(1, "a=1", commit: true);

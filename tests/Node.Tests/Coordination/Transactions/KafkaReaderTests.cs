@@ -24,7 +24,7 @@ public sealed class KafkaReaderTests(NodeFixture fixture) : IClassFixture<NodeFi
 
     public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("stays")]
     [InlineData("replays")]
     [InlineData("has a snapshot")]
@@ -132,7 +132,7 @@ public sealed class KafkaReaderTests(NodeFixture fixture) : IClassFixture<NodeFi
         await TestNode.ProblemAsync(append, ApiErrorCode.InvalidArgument);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_new_leader_reads_a_long_transaction_ahead_once_and_not_for_every_fetch_or_poll(bool isKafka)

@@ -45,7 +45,7 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
         await _a.DisposeAsync();
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_promotion_aborts_what_is_open_although_the_old_primary_commits_it_and_the_failback_agrees()
     {
         await _atA.WriteAsync(await _producer.BeginAsync(0), "a=1");
@@ -140,7 +140,7 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
         Assert.Null(await _atB.ProduceAsync(older[1], sequence: 5));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task An_idle_partition_forgets_its_producer_after_a_day_on_both_clusters()
     {
         await _atA.WriteAsync(await _producer.BeginAsync(0), "a=1");
@@ -186,7 +186,7 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
         }
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("a", "b")]
     [InlineData("b", "a")]
     public async Task A_deleted_segment_is_restored_from_the_other_cluster_and_mirroring_goes_on(string damaged, string other)

@@ -174,7 +174,7 @@ public sealed class ForcedConfigurationTests(NodeFixture fixture) : IClassFixtur
         await Eventually.HoldsAsync(() => plane.Acks.Any(a => a.Id == 77 && a.Body.VChannel == $"{channel}_v1"), "the ack arrives");
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Replicated_broadcasts_are_refused_for_a_while_when_too_many_acks_wait()
     {
         var channel = NodeFixture.NewChannel();

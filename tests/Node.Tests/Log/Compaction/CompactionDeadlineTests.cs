@@ -9,7 +9,7 @@ public sealed class CompactionDeadlineTests(NodeFixture fixture) : IClassFixture
 {
     private const string Deadline = "cleanup.policy=compact min.cleanable.dirty.ratio=1 max.compaction.lag.ms=1800000";
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(21, true, false)]
     [InlineData(21, true, true)]
     [InlineData(21, false, true)]
@@ -63,7 +63,7 @@ public sealed class CompactionDeadlineTests(NodeFixture fixture) : IClassFixture
         Assert.False(await IsStoredAsync(scene));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(14)]
     [InlineData(300)]
     public async Task A_later_transaction_in_the_same_page_does_not_delay_the_deadline(int segments)

@@ -19,7 +19,7 @@ public sealed class CompactionFaultTests(NodeFixture fixture) : IClassFixture<No
         LosesTheStorageForAWhile,
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(Fault.DiesBeforeTheCall)]
     [InlineData(Fault.DiesBehindTheCall)]
     [InlineData(Fault.IsReplacedAndGoesOn)]

@@ -12,7 +12,7 @@ public sealed class CompactionProperties(NodeFixture fixture) : IClassFixture<No
 
     public static TheoryData<int> Runs() => [.. Enumerable.Range(1, Sampled.Count(4, all: 60))];
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [MemberData(nameof(Runs))]
     public async Task A_compacted_log_reads_as_a_dictionary_of_the_same_writes(int seed)
     {

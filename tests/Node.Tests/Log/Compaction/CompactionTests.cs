@@ -76,7 +76,7 @@ public sealed class CompactionTests(AzureNodeFixture fixture) : IClassFixture<Az
         Assert.DoesNotContain("secret", string.Concat((await _scene.BlobsAsync()).Values), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_last_record_stays_although_it_is_an_expired_tombstone_so_that_consumers_reach_the_end()
     {
         _scene.Configure($"{Eager} delete.retention.ms=0");
@@ -171,7 +171,7 @@ public sealed class CompactionTests(AzureNodeFixture fixture) : IClassFixture<Az
         Assert.Equal("0:=1 1:=2 3:a=2", await ConsumedAsync());
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Unique_keys_are_rewritten_a_bounded_number_of_times_however_often_the_log_is_checked()
     {
         _scene.Configure("cleanup.policy=compact segment.bytes=262144");

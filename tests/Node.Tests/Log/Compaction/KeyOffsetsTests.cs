@@ -10,7 +10,7 @@ public sealed class KeyOffsetsTests
 
     private readonly byte[] _key = new byte[sizeof(int)];
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(1)]
     [InlineData(Keys)]
     public void Each_key_has_its_own_last_lsn_even_if_there_are_more_than_expected(int expected)

@@ -25,7 +25,7 @@ public sealed class SegmentReuseTests(NodeFixture fixture) : IClassFixture<NodeF
 
     public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Forty_passes_over_distinct_keys_write_each_about_twice_and_leave_few_segments()
     {
         await LoadAsync(batches: 40);

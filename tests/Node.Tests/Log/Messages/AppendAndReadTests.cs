@@ -68,7 +68,7 @@ public sealed class AppendAndReadTests(NodeFixture fixture) : IClassFixture<Node
         Assert.Equal(["a", "b", "c", "d", "e"], seen);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task An_answer_is_bounded_in_bytes()
     {
         var channel = NodeFixture.NewChannel();

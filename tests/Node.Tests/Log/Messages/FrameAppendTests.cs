@@ -90,7 +90,7 @@ public sealed class FrameAppendTests(NodeFixture fixture) : IClassFixture<NodeFi
         await TestNode.ProblemAsync(PostAsync(node, $"{path}/messages", AppendFrames.Encode(new AppendRequest([new MessageBody([1])]))), ApiErrorCode.Conflict);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_transaction_is_bounded_in_frames_too()
     {
         var channel = NodeFixture.NewChannel();
@@ -193,7 +193,7 @@ public sealed class FrameAppendTests(NodeFixture fixture) : IClassFixture<NodeFi
         await TestNode.OkAsync<AppendResponse>(PostAsync(node, $"channels/{channel}/messages", body, "Application/X-Baton-Frames; v=1"));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_body_over_the_limit_is_refused_and_one_at_the_limit_is_taken_whether_or_not_they_say_their_length(bool saysLength)

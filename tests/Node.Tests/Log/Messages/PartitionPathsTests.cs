@@ -56,7 +56,7 @@ public sealed class PartitionPathsTests(NodeFixture fixture) : IClassFixture<Nod
         Assert.Equal(1, (await node.StatusAsync("t-0")).LastLsn);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_gateway_that_routed_by_the_name_is_told_the_channel()
     {
         await using var topic = await StartAsync(fixture);
@@ -72,7 +72,7 @@ public sealed class PartitionPathsTests(NodeFixture fixture) : IClassFixture<Nod
         Assert.Equal("t-0-g2", (await TestNode.ProblemAsync(delete, ApiErrorCode.NotFound)).Channel);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_leader_that_has_missed_the_restore_accepts_nothing_under_the_old_name(bool knowsOfDeletion)

@@ -12,7 +12,7 @@ public sealed class CleanupBudgetTests
     private readonly CleanupBudget _budget = new(MaxDelay);
 
     // One node of three for 13 hours. Every partition is always due.
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(100, 1, 1)]
     [InlineData(5_000, 1, 1)]
     [InlineData(10, 100, 5)]

@@ -32,7 +32,7 @@ public sealed class RetentionTests(AzureNodeFixture fixture) : IClassFixture<Azu
         Assert.Equal([new Message("k", "new", Offset: 3)], await _scene.ConsumeAsync());
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_replica_erases_what_has_expired_at_its_leader()
     {
         await _scene.NewLogAsync(suffix: "-0");

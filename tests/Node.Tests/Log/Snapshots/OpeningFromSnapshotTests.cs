@@ -42,7 +42,7 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
         Assert.Equal(1, (await next.TextsAsync(channel)).Count(t => t == "once"));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_transactions_size_goes_on_counting()
     {
         var channel = NodeFixture.NewChannel();
@@ -135,7 +135,7 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
         Assert.Equal(21, (await next.AppendAsync(channel, "next")).FirstLsn);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task While_too_much_is_owed_to_the_control_plane_there_is_no_snapshot_and_everything_else_goes_on()
     {
         var channel = NodeFixture.NewChannel();

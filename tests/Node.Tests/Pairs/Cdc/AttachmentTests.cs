@@ -8,7 +8,7 @@ namespace Baton.Node.Tests.Pairs.Cdc;
 /// </summary>
 public sealed class AttachmentTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_target_that_was_detached_gets_what_it_missed_once_it_is_attached_again(bool byItself)

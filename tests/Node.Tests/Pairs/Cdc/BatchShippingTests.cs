@@ -24,7 +24,7 @@ public sealed class BatchShippingTests(NodeFixture fixture) : IClassFixture<Node
         await scene.AreSameAsync();
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_new_target_gets_a_log_that_was_trimmed_up_to_a_batch()
     {
         await using var scene = await CdcScene.SetAsync(fixture, ShippingTests.Trimming);
@@ -36,7 +36,7 @@ public sealed class BatchShippingTests(NodeFixture fixture) : IClassFixture<Node
         await scene.AreSameAsync(Assert.Single(scene.Progress()!.Missing!).LastLsn + 1);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_new_leader_continues_after_the_log_was_trimmed_up_to_a_batch()
     {
         await using var scene = await CdcScene.SetAsync(fixture, ShippingTests.Trimming);

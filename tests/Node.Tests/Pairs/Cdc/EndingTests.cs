@@ -64,7 +64,7 @@ public sealed class EndingTests(NodeFixture fixture) : IClassFixture<NodeFixture
         Assert.Equal(OnlyP1, await CdcScene.TextsAsync(scene.Target, scene.TargetChannel));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_target_that_was_promoted_gets_nothing_more_and_what_it_lacks_is_listed()
     {
         await using var scene = await CdcScene.SetAsync(fixture);

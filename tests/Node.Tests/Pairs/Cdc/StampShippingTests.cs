@@ -9,7 +9,7 @@ namespace Baton.Node.Tests.Pairs.Cdc;
 /// <summary>A producer that got no response retries at the new primary.</summary>
 public sealed class StampShippingTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(1)]
     [InlineData(3)]
     [InlineData(7)]
@@ -28,7 +28,7 @@ public sealed class StampShippingTests(NodeFixture fixture) : IClassFixture<Node
         Assert.Equal(once, await CdcScene.TextsAsync(scene.Target, scene.TargetChannel));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("K7", 1L, WalRecordType.Message)]
     [InlineData("till", -1L, WalRecordType.Message)]
     [InlineData("till", null, WalRecordType.Message)]

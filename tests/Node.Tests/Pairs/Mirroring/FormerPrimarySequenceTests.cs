@@ -7,7 +7,7 @@ namespace Baton.Node.Tests.Pairs.Mirroring;
 /// <summary>A sequence error is fatal to clients, so it must not come from a primary that was replaced without knowing it.</summary>
 public sealed class FormerPrimarySequenceTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Under_RPO_0_a_gap_in_the_sequences_is_an_error_only_while_the_secondary_still_follows()
     {
         await using var pair = await PairScene.StartAsync(fixture);

@@ -28,7 +28,7 @@ public sealed class LostTailTests(NodeFixture fixture) : IClassFixture<NodeFixtu
 
     public async ValueTask DisposeAsync() => await _pair.DisposeAsync();
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task No_reader_gets_the_tail_on_the_first_return_or_a_later_one()
     {
         await ReturnAsync(_pair.A, _atA, _pair.B);
@@ -36,7 +36,7 @@ public sealed class LostTailTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         await ReturnAsync(_pair.A, _atA, _pair.B);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_long_poll_that_waited_under_RPO_0_does_not_get_the_record_that_was_never_acknowledged()
     {
         await _pair.ServeAsync(_pair.A, maxLagMs: 0);
@@ -50,7 +50,7 @@ public sealed class LostTailTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         Assert.Equal(ApiErrorCode.Unavailable, (await Assert.ThrowsAsync<ApiException>(() => poll)).Error.Code);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_new_primarys_metadata_alone_shows_no_tail_also_under_a_new_leader()
     {
         await PromoteAsync(_pair.B);
@@ -71,7 +71,7 @@ public sealed class LostTailTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         await HidesAsync(_atA, ApiErrorCode.Unavailable);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_new_leader_serves_a_partition_that_has_its_gap_while_the_primary_is_down()
     {
         await ReturnAsync(_pair.A, _atA, _pair.B);
@@ -82,7 +82,7 @@ public sealed class LostTailTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         Assert.Equal("kept", await _atA.ReadAsync());
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_topic_that_the_new_primary_has_deleted_is_never_read_again()
     {
         await PromoteAsync(_pair.B);

@@ -29,7 +29,7 @@ public sealed class OldOffsetsTests(NodeFixture fixture) : IClassFixture<NodeFix
 
     public async ValueTask DisposeAsync() => await _pair.DisposeAsync();
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_replaced_primary_that_does_not_know_it_serves_no_old_offset()
     {
         Assert.Equal((1, KafkaError.None), await _atA.OffsetAsync());
@@ -47,7 +47,7 @@ public sealed class OldOffsetsTests(NodeFixture fixture) : IClassFixture<NodeFix
             "offsets that need not be stable are rejected too");
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Without_RPO_0_no_request_waits_and_one_that_waits_is_rejected_when_the_cluster_becomes_the_secondary()
     {
         await _pair.B.LoseAsync("n1", noticed: false);

@@ -24,7 +24,7 @@ public sealed class RemovedUserTests(NodeFixture fixture) : IClassFixture<NodeFi
 
     public async ValueTask DisposeAsync() => await _pair.DisposeAsync();
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_former_primary_sends_named_users_to_the_new_one_until_it_has_its_users()
     {
         await PromoteAsync(_pair.B);
@@ -42,7 +42,7 @@ public sealed class RemovedUserTests(NodeFixture fixture) : IClassFixture<NodeFi
         await TestNode.ProblemAsync(DescribeAsync(), ApiErrorCode.Unauthorized);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_former_primary_that_is_never_served_says_so_and_serves_its_users_again_once_it_is_promoted()
     {
         await PromoteAsync(_pair.B);

@@ -10,7 +10,7 @@ namespace Baton.Node.Tests.Pairs.Mirroring;
 
 public sealed class ReplicaVoidsTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_replica_of_a_former_primary_shows_its_tail_neither_before_the_gap_nor_after_it()
     {
         await using var pair = await StartAsync(fixture, nodesOfA: 2);

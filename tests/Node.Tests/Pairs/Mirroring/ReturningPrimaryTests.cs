@@ -27,7 +27,7 @@ public sealed class ReturningPrimaryTests(NodeFixture fixture) : IClassFixture<N
 
     public async ValueTask DisposeAsync() => await _pair.DisposeAsync();
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(1, "a")]
     [InlineData(-1, "b")]
     public void It_names_no_primary_until_it_can_compare_its_epoch_with_that_of_a_cluster_that_claims_its_place(int ahead, string primary)

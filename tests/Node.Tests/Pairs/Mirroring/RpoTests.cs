@@ -208,7 +208,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
         Assert.Equal(3, (await held).LastLsn);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_lag_limit_counts_what_the_cut_would_void_and_holds_under_a_new_leader()
     {
         await SetAsync(LimitMs, SyncPhase.Off);
@@ -256,7 +256,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
         Assert.Equal(1, (await AppendAsync()).LastLsn);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_precautions_outlast_the_detach_of_a_secondary_that_has_not_heard_and_a_partition_jumps_once()
     {
         var open = await (await new TestProducer(() => _scene.Leader).InitAsync()).BeginAsync(0);
@@ -279,7 +279,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
             ((4 * SmallGap.Span) + SmallGapBound.JumpLsns, SyncPhase.Unconfirmed), (_log.Led.Log.LastDurableLsn, Role.Sync!.Phase));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_node_of_a_primary_that_is_alone_accepts_no_first_write_while_the_witness_names_the_other_cluster()
     {
         await SetAsync(null, SyncPhase.Off);

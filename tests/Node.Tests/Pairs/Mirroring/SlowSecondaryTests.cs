@@ -33,7 +33,7 @@ public sealed class SlowSecondaryTests(NodeFixture fixture) : IClassFixture<Node
 
     public async ValueTask DisposeAsync() => await _scene.DisposeAsync();
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Writes_that_keep_timing_out_on_one_partition_are_reported_as_a_loss_although_the_lag_stays_small()
     {
         await EnterAsync(WitnessPhase.Protected, SyncPhase.On);
@@ -50,7 +50,7 @@ public sealed class SlowSecondaryTests(NodeFixture fixture) : IClassFixture<Node
         Assert.Contains("too slow", await LossAsync(), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_primary_that_is_alone_waits_for_its_secondary_again_only_once_that_is_fast()
     {
         await EnterAsync(WitnessPhase.Alone, SyncPhase.Off);

@@ -87,7 +87,7 @@ public sealed class WrongSourceTests(NodeFixture fixture) : IClassFixture<NodeFi
             async () => holds(await TestNode.OkAsync<MirrorStatus>(_a.Leader.Control.GetAsync("mirror/status"))), "a reports it");
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_detached_cluster_keeps_its_own_records_when_a_configuration_attaches_it_again()
     {
         await TellAsync(_b, 2, Detached);

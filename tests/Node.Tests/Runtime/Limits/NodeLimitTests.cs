@@ -66,7 +66,7 @@ public sealed class NodeLimitTests(NodeFixture fixture) : IClassFixture<NodeFixt
 
     public static TheoryData<string> CaseNames => [.. Cases.Keys];
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [MemberData(nameof(CaseNames))]
     public async Task A_limit_accepts_its_value_and_one_more_is_rejected_logged_and_counted(string name)
     {
@@ -101,7 +101,7 @@ public sealed class NodeLimitTests(NodeFixture fixture) : IClassFixture<NodeFixt
         Assert.Equal(1.0 / Caps.HttpTransactions.Max, await MetricAsync(scene.Leader, "baton_limit_usage_ratio", Caps.HttpTransactions));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_first_append_to_a_full_cluster_is_not_told_to_retry_and_the_status_names_the_limit()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2);

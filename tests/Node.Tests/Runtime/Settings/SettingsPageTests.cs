@@ -48,7 +48,7 @@ public sealed class SettingsPageTests
         Every.Item(rows, row => Assert.NotEmpty(row.Meaning));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Every_setting_that_a_page_a_template_or_a_message_names_has_a_row()
     {
         await using var programs = new ProgramSettings();
@@ -59,7 +59,7 @@ public sealed class SettingsPageTests
         Assert.Empty(named.Except(listed, StringComparer.Ordinal));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_setting_that_nothing_names_has_no_row()
     {
         var listed = (await SettingRow.ReadAllAsync()).ConvertAll(row => row.Name);

@@ -17,7 +17,7 @@ public sealed class HttpFaultTests(ITestOutputHelper output)
 
     public static TheoryData<HttpFault> Faults => [.. Enum.GetValues<HttpFault>()];
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [MemberData(nameof(QuickFaults))]
     public Task When_the_first_attempts_of_every_call_fail_each_record_is_there_once(HttpFault fault) =>
         ManyAsync([1, 3], times => $"{fault}, {times} times", async (scenario, times) =>
@@ -34,7 +34,7 @@ public sealed class HttpFaultTests(ITestOutputHelper output)
             }
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public Task When_every_eighth_call_hangs_until_its_timeout_each_record_is_there_once() =>
         ManyAsync(Sampled.Every(2, Enumerable.Range(0, 8)), first => $"from call {first}", (scenario, first) =>
         {
@@ -47,7 +47,7 @@ public sealed class HttpFaultTests(ITestOutputHelper output)
     public Task Whichever_single_call_fails_each_record_is_there_once(HttpFault fault) =>
         AtEveryCallAsync(fault);
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Whatever_fails_at_random_each_record_is_there_once()
     {
         var runs = Sampled.Count(8, all: 100);

@@ -8,11 +8,11 @@ namespace Baton.Storage.Tests.Wal.Interleaving;
 /// </summary>
 public sealed class WalInterleavingTests
 {
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(0)]
     [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
+    [ExtraData(2)]
+    [ExtraData(3)]
     public async Task Whatever_the_order_of_the_calls_acknowledged_records_stay_and_no_record_comes_twice(int block)
     {
         // BATON_SCHEDULES=100000 for a long run.

@@ -12,7 +12,7 @@ public sealed class BackgroundWorkTests
     private readonly ModelWalStorage _model = new();
     private readonly Calls _calls = new();
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(40, false)]
     [InlineData(400, false)]
     [InlineData(400, true)]

@@ -28,7 +28,7 @@ public sealed class FlushCostTests(ITestOutputHelper output)
     }
 
     // Blocks are 1/16 of their size, and the partitions 1/16 of one node's.
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Many_partitions_are_flushed_in_blocks_that_are_over_half_full_only_with_a_disk()
     {
         const double FullBlocks = 10.0 * 26 * 8_000 / (256 * 1024);

@@ -13,7 +13,7 @@ public sealed class JournalFairnessTests
     public static TheoryData<int, int> Backlogs { get; } =
         new() { { 1, 16_000 }, { 16, 1_000_000 }, { 1_000, 16_000 }, { 4, 5_000_000 } };
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [MemberData(nameof(Backlogs))]
     public async Task A_light_topic_waits_for_two_blocks_at_most_and_the_backlog_drains_within_the_pace(int partitions, int batchBytes)
     {
@@ -47,7 +47,7 @@ public sealed class JournalFairnessTests
         Assert.Equal(8 + (16 / 4), _storage.Blocks);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(1, 16_000)]
     [InlineData(16, 1_000_000)]
     [InlineData(400, 80_000)]

@@ -106,7 +106,7 @@ public sealed class JournalPaceTests
     [Fact]
     public void A_fixed_pace_saves_nothing() => Assert.Equal(1, WritesAtOnce(Store(new WalOptions { PaceMs = 100 }), quietSeconds: 60));
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

@@ -87,7 +87,7 @@ public sealed class JournalStandbyTests
         Assert.Null(small.Journal.Standby.Shortage);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]

@@ -216,7 +216,7 @@ public sealed class JournalTests
         Assert.Equal(damaged, Assert.Single((await verifier.VerifyAsync(manifests[0], null, default)).Damages).Segment);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task One_wrong_byte_anywhere_in_a_journal_closes_only_the_channel_whose_batch_it_is_in()
     {
         string[] channels = ["p-0", "p-1", "idle"];

@@ -6,10 +6,10 @@ namespace Baton.Storage.Tests.Wal.Journals;
 /// <summary>Each segment and each full checkpoint changes the directory, which all journals share.</summary>
 public sealed class SegmentLengthTests
 {
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(3, 5)]
-    [InlineData(6, 3)]
-    [InlineData(12, 2)]
+    [ExtraData(6, 3)]
+    [ExtraData(12, 2)]
     [InlineData(24, 2)]
     public async Task Segments_grow_with_the_number_of_journals_up_to_256_MiB(int journals, int segments)
     {

@@ -46,7 +46,7 @@ public sealed class SpillTests
         await node.Node.WaitAsync(() => quiet.Unflushed.FlushedLsn == quiet.LastDurableLsn);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("full")]
     [InlineData("wiped")]
     [InlineData("corrupt")]
@@ -123,7 +123,7 @@ public sealed class SpillTests
         await ReadAllAsync(node, logs);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_successor_without_a_disk_writes_more_than_its_memory_while_the_backlog_is_loading()
     {
         await LeaveBacklogAsync();

@@ -16,7 +16,7 @@ public sealed class TableOutageTests
     private readonly ModelWalStorage _model = new();
     private readonly Tables _tables = new();
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(Partition, 1)]
     [InlineData(Partition, 2)]
     [InlineData(MetadataChannel.Name, 1)]
@@ -97,7 +97,7 @@ public sealed class TableOutageTests
         await AssertRecoversAsync(node, log);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_full_journal_segment_takes_more_blocks_up_to_a_limit()
     {
         await using var node = NewNode();
