@@ -1,13 +1,13 @@
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 using Baton.Cluster.Tests.Harness.Clients;
 using Baton.Cluster.Tests.Harness.Clusters;
 using Baton.Cluster.Tests.Harness.Interception;
 using Baton.Cluster.Tests.Harness.Scenarios;
 using Baton.Cluster.Tests.Kafka;
 using Baton.Core.Access;
-using Baton.Core.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using static Baton.Core.Access.ScramMechanism;
