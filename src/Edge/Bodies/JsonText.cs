@@ -29,7 +29,7 @@ public static class JsonText
         return encoding.ToUpperInvariant() switch
         {
             "" or "IDENTITY" => request.Body,
-            "GZIP" or "X-GZIP" => new GZipStream(request.Body, CompressionMode.Decompress),
+            "GZIP" or "X-GZIP" => new GZipStream(request.Body, CompressionMode.Decompress, leaveOpen: true),
             _ => throw new ApiException(
                 ApiErrorCode.InvalidArgument, "The body's Content-Encoding is not supported: send it uncompressed, or as gzip."),
         };
