@@ -92,7 +92,7 @@ internal sealed class ReleasedClusters(TestCluster cluster, Manifest manifest)
             await cluster.EventuallyAsync(
                 $"{region} reports that the witness lists {Pair.Secondary}",
                 async () => (await region.MirrorAsync()).Witness is
-                    { IsProtected: true, Phase: null or WitnessPhase.Protected, Record.InSync: [var listed] }
+                { IsProtected: true, Phase: null or WitnessPhase.Protected, Record.InSync: [var listed] }
                     && listed == Pair.Secondary.Id);
         }
     }

@@ -5,7 +5,7 @@ using Baton.DevHost.Tests.Mirror;
 
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 
-[Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
+[Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
 public sealed class UpgradeWithStopTestsFrom040() : UpgradeWithStopTests("799176bb", "names no version", isSecondaryFirst: true);
 
 [Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
