@@ -15,7 +15,7 @@ namespace Baton.Node.Tests.Harness;
 internal static class FunctionServer
 {
     private static readonly ConcurrentDictionary<PathString, Func<HttpContext, RequestDelegate, Task>> Apps = new();
-    private static readonly Lazy<Task<Uri>> Server = new(() => Task.Run(StartAsync));
+    private static readonly SharedServer Server = new(StartAsync);
     private static int _added;
 
     /// <summary>Adds an app, and returns its address.</summary>
@@ -24,7 +24,7 @@ internal static class FunctionServer
     {
         var root = $"/app{Interlocked.Increment(ref _added)}";
         Apps[root] = serve;
-        return new Uri(await Server.Value, $"{root}/");
+        return new Uri(await Server.AddressAsync(), $"{root}/");
     }
 
     /// <summary>Later requests to the app get their connection reset.</summary>

@@ -16,8 +16,7 @@ public sealed class ModelAccounts : IAsyncLifetime
 {
     private static readonly ConcurrentDictionary<string, ModelAccount> ByName = new(StringComparer.Ordinal);
     private static readonly ConcurrentDictionary<string, ModelAccount> ByConnectionString = new(StringComparer.Ordinal);
-    private static readonly Lazy<Task<Uri>> RealServer = new(() => Task.Run(StartAsync));
-    private static readonly Lazy<Task<Uri>> VirtualServer = new(() => Task.Run(StartAsync));
+    private static readonly SharedServer Server = new(StartAsync);
     private static int _created;
 
     private readonly ConcurrentBag<string> _connectionStrings = [];
@@ -40,7 +39,7 @@ public sealed class ModelAccounts : IAsyncLifetime
             ? new HttpClientTransport(new ModelAccountHandler(account))
             : null;
 
-    public async ValueTask InitializeAsync() => _address = await (TestMachine.IsVirtual ? VirtualServer : RealServer).Value;
+    public async ValueTask InitializeAsync() => _address = await Server.AddressAsync();
 
     public ValueTask DisposeAsync()
     {
