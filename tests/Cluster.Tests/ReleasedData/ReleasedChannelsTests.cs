@@ -7,7 +7,7 @@ using Baton.Core.Runtime.Errors;
 
 namespace Baton.Cluster.Tests.ReleasedData;
 
-/// <summary>The channels that b6cc148 left open whole, and what was under way goes on. tests/ReleasedData/README.md has the data.</summary>
+/// <summary>The channels that b6cc148 left open whole, and what was running goes on. tests/ReleasedData/README.md has the data.</summary>
 public sealed class ReleasedChannelsTests
 {
     private static readonly Release Data = new("b6cc148", PortOfA: 21_410, PortOfB: 21_411) { Nodes = 2 };

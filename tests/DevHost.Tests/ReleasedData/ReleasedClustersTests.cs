@@ -9,7 +9,7 @@ using Baton.DevHost.Tests.EndToEnd;
 namespace Baton.DevHost.Tests.ReleasedData;
 
 /// <summary>
-/// What was under way at b6cc148 goes on with its own task hub and replica folders, which the tests in virtual time lack.
+/// What was running at b6cc148 goes on with its own task hub and replica folders, which the tests in virtual time lack.
 /// tests/ReleasedData/README.md describes the data. The tests share the clusters.
 /// </summary>
 [Tier(Tier.Nightly)]
