@@ -42,6 +42,16 @@ public sealed class ConnectionTests
     });
 
     [Fact]
+    public Task Concurrent_connects_keep_both_profiles() => TestCluster.RunAsync(Plan, async cluster =>
+    {
+        var connect = $"connect {cluster.Operator.SaveSecrets(cluster.A)} --url {cluster.A.ControlPlaneUrl}";
+
+        await Task.WhenAll(cluster.ExpectAsync($"{connect} --name first"), cluster.ExpectAsync($"{connect} --name second"));
+
+        await cluster.ExpectAsync("clusters", 0, "first", "second");
+    });
+
+    [Fact]
     public Task Connect_takes_a_data_folder_and_the_address_of_the_API() => TestCluster.RunAsync(Plan, async cluster =>
     {
         var folder = Directory.CreateDirectory(cluster.Operator.PathOf("data")).FullName;

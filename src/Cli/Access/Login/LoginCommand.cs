@@ -61,32 +61,11 @@ internal static class LoginCommand
     {
         var login = LoginOf(parsed);
         var given = ClustersOf(parsed, login);
-        var saved = ClusterProfiles.Read();
         var typed = login.User is { } user && SavedPasswords.FromEnvironment is null ? await PasswordPrompt.ReadAsync(user, ct) : null;
         var secrets = ClusterSecrets.Of(null) with { Password = typed ?? SavedPasswords.Of(login) };
         var accepted = await CheckAllAsync(given.ConvertAll(cluster => cluster with { Secrets = secrets }), ct);
-        CheckNames(accepted, saved);
-
-        login = login with { PasswordFile = typed is null ? null : SavedPasswords.Add(typed) };
-        var profiles = new Dictionary<string, ClusterProfile>(saved.Clusters, StringComparer.Ordinal);
-
-        // A cluster of the pair that is away gets the new password when it is attached again.
-        var lineages = accepted.Select(cluster => cluster.View.Lineage).OfType<Guid>().ToHashSet();
-        foreach (var (name, profile) in saved.Clusters)
-        {
-            if (profile.Login is { Lineage: { } lineage } earlier && login.IsLike(earlier) && lineages.Contains(lineage))
-            {
-                profiles[name] = profile with { Login = earlier with { PasswordFile = login.PasswordFile } };
-            }
-        }
-
-        foreach (var (name, profile, view) in accepted)
-        {
-            profiles[name] = profile with { Login = login with { ClusterId = view.ClusterId, Lineage = view.Lineage } };
-        }
-
         var current = accepted.Find(cluster => cluster.View.Primary == cluster.View.ClusterId) ?? accepted[0];
-        new ClusterProfiles(current.Name, profiles).Write();
+        var profiles = ClusterProfiles.Update(saved => new(current.Name, WithLogin(saved, login, typed, accepted))).Clusters;
         var others = accepted.Where(_ => accepted.Count == given.Count)
             .SelectMany(cluster => cluster.View.Secondaries.Append(cluster.View.Primary))
             .Except(profiles.Values.Select(p => p.Login).Where(login.IsLike).Select(l => l!.ClusterId), StringComparer.Ordinal);
@@ -187,6 +166,33 @@ internal static class LoginCommand
         return accepted;
     }
 
+    // It saves the password, which must happen under the lock: another command would delete a file that no profile names.
+    private static Dictionary<string, ClusterProfile> WithLogin(
+        ClusterProfiles saved, PersonalLogin login, string? typedPassword, List<Accepted> accepted)
+    {
+        CheckNames(accepted, saved);
+
+        login = login with { PasswordFile = typedPassword is null ? null : SavedPasswords.Add(typedPassword) };
+        var profiles = new Dictionary<string, ClusterProfile>(saved.Clusters, StringComparer.Ordinal);
+
+        // A cluster of the pair that is away gets the new password when it is attached again.
+        var lineages = accepted.Select(cluster => cluster.View.Lineage).OfType<Guid>().ToHashSet();
+        foreach (var (name, profile) in saved.Clusters)
+        {
+            if (profile.Login is { Lineage: { } lineage } earlier && login.IsLike(earlier) && lineages.Contains(lineage))
+            {
+                profiles[name] = profile with { Login = earlier with { PasswordFile = login.PasswordFile } };
+            }
+        }
+
+        foreach (var (name, profile, view) in accepted)
+        {
+            profiles[name] = profile with { Login = login with { ClusterId = view.ClusterId, Lineage = view.Lineage } };
+        }
+
+        return profiles;
+    }
+
     private static void CheckNames(List<Accepted> accepted, ClusterProfiles saved)
     {
         foreach (var (name, count) in accepted.CountBy(cluster => cluster.Name, StringComparer.Ordinal))
@@ -203,10 +209,13 @@ internal static class LoginCommand
 
     private static Task<int> LogOutAsync()
     {
-        var saved = ClusterProfiles.Read();
-        var left = saved.Clusters.Where(cluster => cluster.Value.Login is null).ToDictionary(StringComparer.Ordinal);
-        var removed = saved.Clusters.Keys.Except(left.Keys, StringComparer.Ordinal).ToList();
-        new ClusterProfiles(saved.Current is { } current && left.ContainsKey(current) ? current : null, left).Write();
+        List<string> removed = [];
+        ClusterProfiles.Update(saved =>
+        {
+            var left = saved.Clusters.Where(cluster => cluster.Value.Login is null).ToDictionary(StringComparer.Ordinal);
+            removed.AddRange(saved.Clusters.Keys.Except(left.Keys, StringComparer.Ordinal));
+            return new ClusterProfiles(saved.Current is { } current && left.ContainsKey(current) ? current : null, left);
+        });
         return PrintAsync([removed.Count == 0 ? "There is no login." : $"Logged out of {string.Join(", ", removed)}."]);
     }
 

@@ -131,15 +131,23 @@ internal sealed record ClusterProfiles(string? Current, IReadOnlyDictionary<stri
             .FirstOrDefault(p => ClusterAddress.Normal($"{p.Value.ControlPlane}") == ClusterAddress.Normal(entry.Uri)).Key
         ?? (Clusters.ContainsKey(entry.ClusterId!) ? entry.ClusterId : null);
 
-    /// <summary>Writes them, for the owner's eyes alone, and deletes the passwords of logins that are gone.</summary>
-    /// <exception cref="CannotLookException">The file cannot be written.</exception>
-    public void Write()
+    /// <summary>
+    /// Changes the saved profiles, and deletes the passwords of logins that are gone. A lock keeps concurrent commands from undoing each
+    /// other's changes, so <paramref name="change"/> must not wait for anything.
+    /// </summary>
+    /// <returns>What was saved.</returns>
+    /// <exception cref="CannotLookException">The file cannot be read or written.</exception>
+    public static ClusterProfiles Update(Func<ClusterProfiles, ClusterProfiles> change)
     {
         try
         {
-            var json = JsonSerializer.SerializeToUtf8Bytes(this, Indented);
+            Directory.CreateDirectory(System.IO.Path.GetDirectoryName(Path)!);
+            using var locked = FileInUse.Lock($"{Path}.lock");
+            var changed = change(Read());
+            var json = JsonSerializer.SerializeToUtf8Bytes(changed, Indented);
             FileInUse.Retry(() => OwnerOnlyFile.Write(Path, json));
-            SavedPasswords.KeepOnly(Clusters.Values);
+            SavedPasswords.KeepOnly(changed.Clusters.Values);
+            return changed;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -98,12 +98,11 @@ internal static class ConnectCommand
     private static async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         var profile = ProfileOf(parsed);
-        var profiles = ClusterProfiles.Read();
         using var cluster = new ClusterApi(new NamedCluster(string.Empty, profile, ClusterSecrets.Of(profile.SecretsFile)));
         var topology = await cluster.CallAsync(TopologyRoutes.ReadTopology, cancellationToken);
         var name = parsed.GetValue(Name) ?? topology.ClusterId;
-        new ClusterProfiles(
-            name, new Dictionary<string, ClusterProfile>(profiles.Clusters, StringComparer.Ordinal) { [name] = profile }).Write();
+        ClusterProfiles.Update(saved =>
+            new(name, new Dictionary<string, ClusterProfile>(saved.Clusters, StringComparer.Ordinal) { [name] = profile }));
         return await Output.ToAsync(
             output =>
             {
@@ -148,22 +147,22 @@ internal static class ClustersCommand
 
     private static Task<int> RunAsync(ParseResult parsed)
     {
-        var profiles = ClusterProfiles.Read();
-        var (use, forget) = (parsed.GetValue(Use), parsed.GetValue(Forget));
-        if (new[] { use, forget }.FirstOrDefault(n => n is not null && !profiles.Clusters.ContainsKey(n)) is { } unknown)
+        var use = parsed.GetValue(Use);
+        var forget = parsed.GetValue(Forget);
+        var profiles = use is null && forget is null ? ClusterProfiles.Read() : ClusterProfiles.Update(saved => Change(saved, use, forget));
+        return Output.ToAsync(
+            output => Task.FromResult(Print(output, profiles, parsed.GetValue(ClusterCommand.Json))), () => ExitCode.Clean);
+    }
+
+    private static ClusterProfiles Change(ClusterProfiles saved, string? use, string? forget)
+    {
+        if (new[] { use, forget }.FirstOrDefault(n => n is not null && !saved.Clusters.ContainsKey(n)) is { } unknown)
         {
             throw new CannotLookException($"No cluster '{Printable.Plain(unknown)}' is connected.", "`baton clusters` lists them.");
         }
 
-        if (use is not null || forget is not null)
-        {
-            var left = profiles.Clusters.Where(c => c.Key != forget).ToDictionary(StringComparer.Ordinal);
-            profiles = new ClusterProfiles(use ?? (profiles.Current == forget ? null : profiles.Current), left);
-            profiles.Write();
-        }
-
-        return Output.ToAsync(
-            output => Task.FromResult(Print(output, profiles, parsed.GetValue(ClusterCommand.Json))), () => ExitCode.Clean);
+        var left = saved.Clusters.Where(c => c.Key != forget).ToDictionary(StringComparer.Ordinal);
+        return new ClusterProfiles(use ?? (saved.Current == forget ? null : saved.Current), left);
     }
 
     private static int Print(Output output, ClusterProfiles profiles, bool json)
