@@ -7,7 +7,7 @@ internal static class SettingsFile
 {
     /// <summary>What <see cref="InheritanceRule"/> takes from the file in a folder, as variables.</summary>
     /// <param name="folder">It need not have such a file.</param>
-    /// <param name="tell">Gets a line if the file is used, or cannot be read.</param>
+    /// <param name="tell">Gets a line if the file is used or cannot be read, and one with the ignored names in Baton's sections.</param>
     public static Dictionary<string, string> Read(string folder, Action<string> tell)
     {
         var path = Path.Combine(folder, "appsettings.json");
@@ -20,6 +20,16 @@ internal static class SettingsFile
         {
             var sections = taken.Select(s => s.Key.Split(':')[0]).Distinct(StringComparer.OrdinalIgnoreCase);
             tell($"Using Baton's settings, if any, from these sections of {path}: {string.Join(", ", sections)}.");
+        }
+
+        var ignored = settings
+            .Where(s => s.Value is not null && InheritanceRule.IsApplicationKey(s.Key))
+            .Select(s => s.Key)
+            .Order(StringComparer.Ordinal)
+            .ToList();
+        if (ignored.Count > 0)
+        {
+            tell($"Ignoring these names in {path}, which are not Baton's settings: {string.Join(", ", ignored)}.");
         }
 
         return taken.ToDictionary(s => s.Key.Replace(":", "__", StringComparison.Ordinal), s => s.Value!, StringComparer.Ordinal);

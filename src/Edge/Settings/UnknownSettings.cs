@@ -13,6 +13,9 @@ public static class UnknownSettings
     /// <summary>A name that is shorter or longer than a known one by more than this is another word, such as Key beside KeyFile.</summary>
     private const int MaxMissedLetters = 2;
 
+    /// <summary>One letter makes another word of a shorter name, such as Ip beside Id, or Uri beside Url.</summary>
+    private const int ShortestMisspelling = 4;
+
     /// <summary>Call it after the values are trimmed.</summary>
     /// <exception cref="OptionsValidationException">It has the lines of <see cref="Problems"/>.</exception>
     public static void RejectUnknownSettings(this IConfiguration configuration)
@@ -41,7 +44,7 @@ public static class UnknownSettings
     /// <summary>Whether <paramref name="key"/> is unknown, and only a few letters from a setting of its section.</summary>
     public static bool IsMisspelt(string key) =>
         IsUnknown(key)
-        && key.Split(':', 2) is [var section, var name]
+        && key.Split(':', 2) is [var section, { Length: >= ShortestMisspelling } name]
         && Spelling.Closest(name, KnownSettings.BySection[section]) is { } meant
         && Math.Abs(meant.Length - name.Length) <= MaxMissedLetters;
 

@@ -30,6 +30,7 @@ public sealed class InheritanceTests : IDisposable
     [InlineData("Oidc__Issuer=https://issuer.example Oidc__ClientId=shop")]
     [InlineData("Oidc__Authority=https://issuer.example Oidc__Scope=openid")]
     [InlineData("Kafka__BootstrapServers=x Kafka__Host=x Kafka__Key=x Kafka__CaFile=x Kafka__Password=x Gateway__Url=x Cluster__Name=x")]
+    [InlineData("Gateway__Ip=x Node__Ip=x Hooks__Uri=x")]
     public void Servers_do_not_get_an_applications_variables(string variables) =>
         Assert.Empty(new ServerEnvironment(Parse(variables)).With(Parse("")));
 
@@ -73,23 +74,35 @@ public sealed class InheritanceTests : IDisposable
 
     [Theory]
     [InlineData("""{ /* ours */ "Wal": {"PaceMs": 5}, "AllowedHosts": "x", }""", "Wal__PaceMs=5", "Using")]
-    [InlineData("""{"Kafka": {"Consumer": {"a": 1}, "group.id": "x"}}""", "", "")]
+    [InlineData("""{"Kafka": {"Consumer": {"a": 1}, "group.id": "x"}}""", "", "Ignoring")]
     [InlineData("""{"Kafka": {"CertificateFile": "x"}, "Oidc": {"Issuer": "x"}}""", "Kafka__CertificateFile=x Oidc__Issuer=x", "Using")]
-    [InlineData("""{"Kafka": {"BootstrapServers": "x", "CertificateFile": "x", "KeyFile": "x"}}""", "", "")]
-    [InlineData("""{"Kafka": {"Topic": "x", "Prot": 1}}""", "Kafka__Prot=1", "Using")]
+    [InlineData("""{"Kafka": {"BootstrapServers": "x", "CertificateFile": "x", "KeyFile": "x"}}""", "", "Ignoring")]
+    [InlineData("""{"Kafka": {"Topic": "x", "Prot": 1}}""", "Kafka__Prot=1", "Using Ignoring")]
     [InlineData("""{"Logging": {"LogLevel": {"Default": "Trace"}}, "APPLICATIONINSIGHTS_CONNECTION_STRING": "x"}""", "", "")]
     [InlineData("""{"a": 1, "A": 2}""", "", "Ignoring")]
     [InlineData("not JSON, with a password", "", "Ignoring")]
     [InlineData("[]", "", "Ignoring")]
     [InlineData("", "", "Ignoring")]
-    public void Only_Batons_settings_are_read_from_the_folders_file(string content, string expected, string firstWord)
+    public void Only_Batons_settings_are_read_from_the_folders_file(string content, string expected, string firstWords)
     {
         File.WriteAllText(Path.Combine(_folder, "appsettings.json"), content);
-        var told = "";
+        List<string> told = [];
 
-        Assert.Equal(Parse(expected), SettingsFile.Read(_folder, line => told = line));
-        Assert.Equal(firstWord, told.Split(' ')[0]);
-        Assert.DoesNotContain("password", told, StringComparison.Ordinal);
+        Assert.Equal(Parse(expected), SettingsFile.Read(_folder, told.Add));
+        Assert.Equal(firstWords, string.Join(' ', told.Select(line => line.Split(' ')[0])));
+        Assert.DoesNotContain(told, line => line.Contains("password", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Ignored_names_in_Batons_sections_of_the_file_are_listed_without_their_values()
+    {
+        var content = """{"Wal": {"KeepForMs": 1}, "Kafka": {"SaslPassword": "hunter2"}, "Shop": {"Name": "x"}}""";
+        File.WriteAllText(Path.Combine(_folder, "appsettings.json"), content);
+        List<string> told = [];
+
+        SettingsFile.Read(_folder, told.Add);
+
+        Assert.EndsWith(": Kafka:SaslPassword, Wal:KeepForMs.", Assert.Single(told), StringComparison.Ordinal);
     }
 
     private static Dictionary<string, string> Parse(string variables) => variables.Split(' ', StringSplitOptions.RemoveEmptyEntries)
