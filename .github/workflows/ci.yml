@@ -95,7 +95,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [logic, cluster, processes, faults, chaos, wine, audit]
+        part: [logic, cluster, processes, samples, format, faults, chaos, wine, audit]
     steps:
       - uses: actions/checkout@v6
         with:

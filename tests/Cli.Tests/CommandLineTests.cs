@@ -131,7 +131,7 @@ public sealed class CommandLineTests : IDisposable
         Assert.Contains(error, terminal.Error, StringComparison.Ordinal);
     }
 
-    [Fact, Needs(Tool.Unix)]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Unix)]
     public async Task Ctrl_C_leaves_an_operation_running_and_says_how_to_follow_it()
     {
         await using var proxy = await TlsServer.StartAsync();

@@ -48,7 +48,7 @@ public sealed class TlsTests : IDisposable
     }
 
     // OpenSSL takes the system's CAs from SSL_CERT_FILE.
-    [Theory, Needs(Tool.Linux)]
+    [Theory, Tier(Tier.Gate), Needs(Tool.Linux)]
     [InlineData("server.pem", 0, "^$")]
     [InlineData("node.pem", 2, "is not for that address")]
     public async Task Public_CAs_stay_trusted_beside_a_private_one_but_not_for_the_server_name(string file, int exitCode, string error)

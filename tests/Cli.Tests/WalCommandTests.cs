@@ -188,7 +188,7 @@ public sealed class WalCommandTests(ModelAccounts storage) : IClassFixture<Model
         Assert.DoesNotContain(Assert.Single(json.Lines), char.IsControl);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Dump_ends_quietly_when_nobody_reads_on()
     {
         var log = new WrittenLog(_account, "orders");
@@ -200,7 +200,7 @@ public sealed class WalCommandTests(ModelAccounts storage) : IClassFixture<Model
         Assert.StartsWith("1  term 1", run.Output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Verify_that_nobody_reads_to_the_end_does_not_call_clean_what_it_has_not_looked_at()
     {
         for (var n = 0; n < 20; n++)
@@ -215,7 +215,7 @@ public sealed class WalCommandTests(ModelAccounts storage) : IClassFixture<Model
         Assert.Equal((2, string.Empty), (run.ExitCode, run.Error));
     }
 
-    [Fact, Needs(Tool.FullDevice)]
+    [Fact, Tier(Tier.Gate), Needs(Tool.FullDevice)]
     public async Task An_output_that_cannot_be_written_is_told_in_a_sentence()
     {
         await WrittenLog.CreateAsync(_account, "orders", inSealed: 1, inOpen: 1);
@@ -245,7 +245,7 @@ public sealed class WalCommandTests(ModelAccounts storage) : IClassFixture<Model
         Assert.Equal("open", Cells(run, segments[1].BlobName("orders"))[4]);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("wal", "verify", "orders", "nobody")]
     [InlineData("wal", "dump", "nobody")]
     [InlineData("wal", "history", "nobody")]

@@ -21,7 +21,7 @@ public sealed class WalNamesTests(ModelAccounts storage) : IClassFixture<ModelAc
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_Kafka_name_means_the_topic_that_has_it_now()
     {
         await RecreateOrdersAsync();

@@ -7,7 +7,7 @@ public sealed class BatonStorageTests
 {
     private const string Secret = "bm90IGEga2V5IGJ1dCBzZWNyZXQ=";
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     [RealTime("Azurite")]
     public async Task A_connection_string_opens_tables_and_blobs()
     {

@@ -45,7 +45,7 @@ public sealed class ClientTlsTests : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(TrustJks)]
     [InlineData($"{TrustJks}ssl.truststore.password=store-secret ")]
     [InlineData("ssl.truststore.location=truststore.p12\nssl.truststore.password=store-secret\nssl.truststore.type=JKS")]
@@ -54,7 +54,7 @@ public sealed class ClientTlsTests : IDisposable
     [InlineData("ssl.truststore.certificates={cert.pem}")]
     public async Task A_trust_store_is_read_in_any_format(string text) => Assert.Null(await HandshakeAsync(text, _own));
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("ssl.keystore.location=keystore.jks\nssl.keystore.password=store-secret\nssl.key.password=key-secret")]
     [InlineData("ssl.keystore.location=keystore.p12\nssl.keystore.password=store-secret")]
     [InlineData("ssl.keystore.location=both.pem\nssl.key.password=key-secret")]
@@ -63,7 +63,7 @@ public sealed class ClientTlsTests : IDisposable
     public async Task The_certificate_of_a_key_store_is_presented(string text) =>
         Assert.Equal(_own.Thumbprint, await HandshakeAsync(TrustJks + text, _own));
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData($"{TrustJks}ssl.truststore.password=hunter2", "ssl.truststore.password")]
     [InlineData("ssl.truststore.location=truststore.p12", "ssl.truststore.password")]
     [InlineData("ssl.truststore.location=cut.jks", "damaged")]

@@ -39,7 +39,7 @@ public sealed class InstallScriptTests : IAsyncLifetime
         return ValueTask.CompletedTask;
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("", "newest")]
     [InlineData("$(git rev-parse --short v1)", "released")]
     [InlineData("v1", "released")]
@@ -65,7 +65,7 @@ public sealed class InstallScriptTests : IAsyncLifetime
         Assert.DoesNotContain("packed", output, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("--output feed .", 0, "packed newest")]
     [InlineData("--output feed . v1", 1, "This version has no packages for a feed")]
     [InlineData("--output", 2, "'--output' is not expected here")]

@@ -30,7 +30,7 @@ public sealed class FailedStartTests : IDisposable
         return FailsAsync(Options, $"{file} is version 0.6.0");
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public Task Without_Node_it_says_what_to_install() => FailsAsync(Options with { ToolPath = FaultTests.BuiltTool }, "install Node.js");
 
     [Fact]

@@ -75,26 +75,41 @@ public sealed class PackageTests(InstalledTool tool, ITestOutputHelper output)
         Assert.Equal(["Baton.Aspire.Hosting: Baton.Testing Aspire.Hosting", "Baton.Cli: ", "Baton.Testing: "], packages);
     }
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Unix)]
-    public async Task The_manuals_commands_and_code_work_as_printed_in_a_fresh_solution()
+    // The gate runs the same code from the checkout, in samples/Orders.Tests.
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Unix)]
+    public async Task The_testing_page_works_as_printed_in_a_fresh_solution()
     {
-        var team = new TeamSolution(tool, output);
-        await team.FollowAsync("start/install.md");
-        await team.FollowAsync("use/dotnet.md");
+        var team = await NewApplicationAsync();
 
-        // Each count includes the template's empty test.
+        // The count includes the template's empty test.
         Assert.Matches(@"Passed:\s+3,", await team.FollowAsync("use/testing.md"));
-        await team.SaveAsync("AppHost.Tests/DashboardTests.cs", DashboardTests);
-        Assert.Matches(@"Passed:\s+3,", await team.FollowAsync("use/aspire.md"));
 
         await team.SaveAsync("XunitV3/XunitV3.csproj", XunitV3Project);
         await team.RunAsync("dotnet build XunitV3");
+    }
+
+    [Fact, Tier(Tier.Gate), Needs(Tool.Unix)]
+    public async Task The_Aspire_page_works_as_printed_in_a_fresh_solution()
+    {
+        var team = await NewApplicationAsync();
+        await team.SaveAsync("AppHost.Tests/DashboardTests.cs", DashboardTests);
+
+        // The count includes the template's empty test.
+        Assert.Matches(@"Passed:\s+3,", await team.FollowAsync("use/aspire.md"));
 
         var manifest = await team.RunAsync("""
             dotnet AppHost/bin/Debug/net11.0/AppHost.dll --publisher manifest --output-path "$PWD/manifest.json"
             cat manifest.json
             """);
         Assert.Contains("{kafka-bootstrap-servers.value}", manifest, StringComparison.Ordinal);
+    }
+
+    private async Task<TeamSolution> NewApplicationAsync()
+    {
+        var team = new TeamSolution(tool, output);
+        await team.FollowAsync("start/install.md");
+        await team.FollowAsync("use/dotnet.md");
+        return team;
     }
 
     private static string CheckAndDescribe(string file)

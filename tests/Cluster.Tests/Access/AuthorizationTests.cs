@@ -51,7 +51,7 @@ public sealed class AuthorizationTests
         Assert.Empty(await s.Http.ReadAsync("secret-0"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Metadata_omits_topics_that_may_not_be_described_and_does_not_tell_whether_they_exist() => RunAsync(async (s, user) =>
     {
         var id = await SecretIdAsync(s);
@@ -104,7 +104,7 @@ public sealed class AuthorizationTests
             created.Topics.Select(t => (t.Error, t.Partitions, t.Configs!.Count > 0)));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Lists_of_groups_and_offsets_omit_what_may_not_be_described() => RunAsync(async (s, user) =>
     {
         foreach (var commit in new[] { Commit("g", Secret, 5), Commit("g", Mine, 7), Commit("other", Mine, 1) })
@@ -124,7 +124,7 @@ public sealed class AuthorizationTests
         Assert.Equal(2, listedWithCluster.Groups.Count);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Commits_that_are_written_together_each_get_their_own_denials() => RunAsync(async (s, user) =>
     {
         string[] topics = [Mine, Secret, Mine, Secret];

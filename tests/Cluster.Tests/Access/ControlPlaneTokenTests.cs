@@ -31,7 +31,7 @@ public sealed partial class ControlPlaneTokenTests
     [GeneratedRegex(@"\{\w+\}", RegexOptions.None, 60_000)]
     private static partial Regex PathValue { get; }
 
-    [Fact, Tier(Tier.Quick)]
+    [Fact, Tier(Tier.Gate)]
     public Task Each_role_opens_its_routes_which_respond_as_they_do_to_a_key() => RunAsync(async (cluster, issuer) =>
     {
         (string[] Roles, TokenRight[] Rights)[] callers =
@@ -58,7 +58,7 @@ public sealed partial class ControlPlaneTokenTests
         Assert.Empty(wrong);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_stranger_an_expired_token_another_audience_and_an_ID_token_get_and_change_nothing() => RunAsync(async (cluster, issuer) =>
     {
         string With(string claim, string value)
@@ -130,7 +130,7 @@ public sealed partial class ControlPlaneTokenTests
             (await SendAsync<object>(cluster.A, token, HttpMethod.Put, "pause", Pause)).Status);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_control_plane_without_an_issuer_names_the_setting() => TestCluster.RunAsync(new() { Nodes = 1 }, async cluster =>
     {
         var response = await SendAsync<object>(cluster.A, "a.b.c", HttpMethod.Get, "topology");
@@ -138,7 +138,7 @@ public sealed partial class ControlPlaneTokenTests
         Assert.Contains("Oidc:Issuer", response.AssertProblem(ApiErrorCode.Unauthorized).Detail, StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_reader_sees_no_secret_and_no_message_of_a_pair_with_a_witness() => RunPairAsync(async (cluster, issuer) =>
     {
         await cluster.Pair.SetWitnessAsync(TimeSpan.FromMinutes(1));
@@ -147,7 +147,7 @@ public sealed partial class ControlPlaneTokenTests
         await AssertNothingLeaksAsync(cluster, issuer);
     });
 
-    [Fact, Tier(Tier.Quick)]
+    [Fact, Tier(Tier.Gate)]
     public Task A_key_promotes_while_the_issuer_is_down_since_the_control_plane_started() => RunPairAsync(async (cluster, issuer) =>
     {
         issuer.Fault = () => Results.StatusCode(503);
@@ -164,7 +164,7 @@ public sealed partial class ControlPlaneTokenTests
         Assert.Contains(new Entry("promotionFinished", "the admin key"), await AuthorsAsync(cluster.B));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Both_timelines_name_the_operator_whose_token_has_promoted() => RunPairAsync(async (cluster, issuer) =>
     {
         await cluster.A.Client.AppendAsync("t-0", Message);

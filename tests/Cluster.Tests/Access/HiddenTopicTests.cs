@@ -15,7 +15,7 @@ public sealed class HiddenTopicTests
     private static readonly string[] Topics = ["layoffs", "Layoffs", "layoffs_v2"];
     private static readonly int[] Partitions = [0, 11, 12, 999, 1_000, int.MaxValue];
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task No_route_shows_a_topic_that_is_created_deleted_restored_under_another_name_or_created_again() =>
         KafkaScenario.RunAsync(async s =>
         {

@@ -56,7 +56,7 @@ public sealed class ReplacedPasswordTests
             Assert.Equal($"{other} PLAIN Basic", await LoginsAsync(s.Cluster, s.Cluster.A, "kept"));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_rotation_says_if_its_password_is_for_one_mechanism() => KafkaScenario.RunAsync(async s =>
     {
         await GenerateAsync(s.Cluster, "add");
@@ -85,7 +85,7 @@ public sealed class ReplacedPasswordTests
         Assert.Equal(end == "--cancel" ? "Sha512 PLAIN Basic" : "", await LoginsAsync(s.Cluster, s.Cluster.A, "two"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_second_mechanism_that_Kafka_adds_keeps_a_stored_password_for_good() => KafkaScenario.RunAsync(async s =>
     {
         await s.ChangeUsersAsync(new PutUser(App, [VerifierOf(Sha256, "stored")]));
@@ -108,7 +108,7 @@ public sealed class ReplacedPasswordTests
         Assert.Empty(await session.ErrorsAsync(new MetadataRequest(null)));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData("Kafka deletes")]
     [InlineData("HTTP deletes")]
     [ExtraData("HTTP sets")]

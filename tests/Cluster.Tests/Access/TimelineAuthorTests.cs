@@ -102,7 +102,7 @@ public sealed class TimelineAuthorTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task After_an_outage_a_secondary_names_all_authors_of_what_it_has_missed_and_no_earlier_one() =>
         Pair.RunAsync(Pair.Plan, async pair =>
         {

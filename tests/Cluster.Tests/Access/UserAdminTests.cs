@@ -99,7 +99,7 @@ public sealed class UserAdminTests
         Assert.Empty(await DescribeAsync(s, All));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_acl_change_is_enforced_on_open_connections_when_its_response_arrives() => RunAsync(async s =>
     {
         await s.Http.RunAsync(new PutUser("a", Verifiers));

@@ -15,7 +15,7 @@ public sealed class AdmissionTests
 {
     private const string Health = "GET ^/health";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_join_with_the_address_of_another_is_refused_and_says_who_responded() =>
         RunAsync(nodes: 1, [], async (cluster, node) =>
         {

@@ -193,7 +193,7 @@ public sealed class DrainTests
             Assert.InRange(cluster.Now - began, 2 * AtOnce, 3 * AtOnce);
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData(true)]
     [InlineData(false)]
     public Task A_node_that_leads_nothing_says_so_once_answered_or_not(bool isAnswered) =>
@@ -220,7 +220,7 @@ public sealed class DrainTests
         Assert.Empty(leaves.Requests);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task What_it_hears_while_it_leaves_opens_nothing() => RunAsync(nodes: 1, [WaitsLong, NoFailover], async (cluster, node) =>
     {
         var unheard = Tap.Reject(cluster.A.ControlPlane, node.LeaveRoute(), 503);

@@ -56,7 +56,7 @@ public sealed class MembershipTests
         Assert.Equal(1, (await node.AppendAsync("ch")).FirstLsn);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_join_response_without_its_parts_is_none_and_the_node_asks_again() => RunAsync(nodes: 1, [], async (cluster, node) =>
     {
         var responses = new Queue<string>(
@@ -84,7 +84,7 @@ public sealed class MembershipTests
             Assert.True(process.IsAlive);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_node_that_has_lost_everything_and_is_back_in_time_is_taken_in_again() => RunAsync(nodes: 2, [], async (cluster, node) =>
     {
         var (process, other) = (node.Process, cluster.A.OtherThan(node));

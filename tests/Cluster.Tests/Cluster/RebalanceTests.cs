@@ -42,7 +42,7 @@ public sealed class RebalanceTests
             }
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_partitions_of_a_node_that_stays_down_are_spread_over_all_survivors() =>
         TestCluster.RunAsync(Plan with { Nodes = 6, Settings = ["Placement:LeaderPolicy=Spread"] }, async cluster =>
         {

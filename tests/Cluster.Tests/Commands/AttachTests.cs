@@ -36,7 +36,7 @@ public sealed class AttachTests
             }
         });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task Attach_warns_that_retention_may_erase_the_lost_messages_of_a_former_primary() => RunAsync(async () =>
     {
         const string Warning = "Salvage them first";
@@ -47,7 +47,7 @@ public sealed class AttachTests
         Assert.Contains(Warning, await _cluster.ExpectAsync("attach a -c b", 1, "Type a to go on"), StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Attach_changes_nothing_where_its_options_are_wrong() => RunAsync(async () =>
     {
         await AssertRefusedAsync("attach b --include orders/1", "orders/1");
@@ -85,7 +85,7 @@ public sealed class AttachTests
             Assert.Null((await ViewAsync(_cluster.B)).ReadOnlyCopyOf);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_that_is_detached_already_can_still_be_declared_gone() => RunAsync(async () =>
     {
         await SucceedAsync("attach b");

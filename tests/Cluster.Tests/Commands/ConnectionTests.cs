@@ -48,7 +48,8 @@ public sealed class ConnectionTests
 
         await Task.WhenAll(cluster.ExpectAsync($"{connect} --name first"), cluster.ExpectAsync($"{connect} --name second"));
 
-        await cluster.ExpectAsync("clusters", 0, "first", "second");
+        await cluster.ExpectAsync("clusters", 0, "first");
+        await cluster.ExpectAsync("clusters", 0, "second");
     });
 
     [Fact]
@@ -66,7 +67,7 @@ public sealed class ConnectionTests
         await cluster.ExpectAsync(connect, 2, "has the secrets of several clusters");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_key_is_not_sent_on_to_another_address() => TestCluster.RunAsync(Plan, async cluster =>
     {
         var other = $"http://{cluster.A.Address}/api/timeline";

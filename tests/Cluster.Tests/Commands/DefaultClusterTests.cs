@@ -35,7 +35,7 @@ public sealed class DefaultClusterTests
         await cluster.ExpectAsync("topics tail t -c a", 0, "hello");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Reads_and_commands_about_one_cluster_stay() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         string[] commands = ["status", "topics", "rpo", "salvage", "promote --dry-run", "detach --yes", "attach a --dry-run"];
@@ -60,7 +60,7 @@ public sealed class DefaultClusterTests
         Assert.Empty(await pair.Primary.TopicsAsync());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_primary_is_never_found_by_its_name_alone() => Pair.RunAsync(Pair.Plan with { Regions = 3 }, async pair =>
     {
         var cluster = pair.Cluster;

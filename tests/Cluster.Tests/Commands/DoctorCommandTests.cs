@@ -43,7 +43,7 @@ public sealed class DoctorCommandTests
         Assert.DoesNotContain("webhooks", await cluster.ExpectAsync("doctor", 1, "\nok     queues"), StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_host_with_too_few_spellings_for_all_broker_ids_is_a_note() => TestCluster.RunAsync(Plan, async cluster =>
     {
         Assert.DoesNotContain("broker ids", await cluster.ExpectAsync("doctor", 1), StringComparison.Ordinal);
@@ -64,7 +64,7 @@ public sealed class DoctorCommandTests
         await cluster.ExpectAsync("doctor", 1, $"\nWRONG  TLS: {plainPort} failed the handshake: ");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Of_the_topic_configs_it_names_only_those_that_are_not_in_force() => TestCluster.RunAsync(Plan, async cluster =>
     {
         await cluster.ExpectAsync("topics create short --config retention.ms=60000");

@@ -17,7 +17,7 @@ public sealed class EraseCommandTests
 
     private static readonly ClusterPlan Plan = new() { Nodes = 1, Gateways = 1 };
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData("a")]
     [InlineData("b")]
     public Task It_ends_the_window_on_both_clusters_after_a_confirmation(string asked) => Pair.RunAsync(Pair.Plan, async pair =>
@@ -41,7 +41,7 @@ public sealed class EraseCommandTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task It_names_the_command_for_a_cluster_that_it_cannot_reach() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         await WriteAsync(pair.Primary);
@@ -92,7 +92,7 @@ public sealed class EraseCommandTests
         Assert.False(await IsStoredAsync(a));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_request_for_another_topic_is_refused() => TestCluster.RunAsync(Plan, async cluster =>
     {
         await WriteAsync(cluster.A.Client);

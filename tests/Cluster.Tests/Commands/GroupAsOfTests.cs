@@ -61,7 +61,7 @@ public sealed class GroupAsOfTests
         Assert.Equal("Before-0=4 (at 4) Before-1=0 () Orders-0=7 (at 7)", await OffsetsAsync(cluster));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Only_named_partitions_change_and_a_deleted_offset_is_raised() => RunAsync(async (cluster, reset) =>
     {
         await cluster.ExpectAsync("groups reset Billing --to-latest --yes");
@@ -73,7 +73,7 @@ public sealed class GroupAsOfTests
         Assert.Equal("Orders-0=6 (at 4) Orders-1=0 ()", await OffsetsAsync(cluster));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_time_of_day_is_today_in_its_zone() => RunAsync(async (cluster, _) =>
     {
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(61));

@@ -47,7 +47,7 @@ public sealed class GroupCommandTests
         await cluster.ExpectEventuallyAsync("timeline", 0, "Deleted group Billing. By the client secret");
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData(false, "PreparingRebalance")]
     [InlineData(true, "Reconciling")]
     public Task A_rebalance_that_waits_for_a_member_is_shown(bool usesConsumerProtocol, string state) => RunAsync(async cluster =>
@@ -92,7 +92,7 @@ public sealed class GroupCommandTests
         Assert.False((bool?)JsonNode.Parse(await cluster.ExpectAsync("groups Billing -c b --json"))!["isLive"]);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Offset_end_and_lag_agree_although_clients_go_on_between_the_reads() => RunAsync(async cluster =>
     {
         await CommitAsync(cluster, 4);
@@ -128,7 +128,7 @@ public sealed class GroupCommandTests
         await cluster.ExpectAsync("timeline", 0, $"{Environment.UserName}@{Environment.MachineName}). Reason: replay");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Each_target_is_limited_to_the_log_and_a_dry_run_changes_nothing() => RunAsync(async cluster =>
     {
         await CommitAsync(cluster, 4);
@@ -193,7 +193,7 @@ public sealed class GroupCommandTests
         await cluster.ExpectEventuallyAsync("groups reset Billing --to-latest --dry-run", 0, "2 messages of Orders-0, at offsets 8 to 11");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_confirmed_reset_reads_no_message_and_one_that_may_not_read_them_goes_on() => RunAsync(async cluster =>
     {
         await CommitAsync(cluster, 2);
@@ -218,7 +218,7 @@ public sealed class GroupCommandTests
         await cluster.ExpectAsync("groups reset Billing --to-latest --dry-run", 0, "skips 2 messages of Orders-2, at offsets 0 to 1");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Beyond_the_first_partitions_the_skipped_messages_are_added_up() => RunAsync(async cluster =>
     {
         await cluster.ExpectAsync("topics create Wide --partitions 7");
@@ -257,7 +257,7 @@ public sealed class GroupCommandTests
         Assert.Equal(4, await OffsetAsync(cluster));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData("classic", "has 1 active member", 4)]
     [InlineData("consumer", "has 1 active member", 4)]
     [InlineData("commit", "in Orders-0 has changed from 4 to 6", 6)]
@@ -300,7 +300,7 @@ public sealed class GroupCommandTests
         await cluster.ExpectAsync("groups delete Billing --yes", 1, "has 1 active member");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_group_that_is_named_like_a_subcommand_is_created_shown_and_deleted() => RunAsync(async cluster =>
     {
         await cluster.ExpectAsync("groups delete", 1, "Usage: baton groups delete GROUP");
@@ -318,7 +318,7 @@ public sealed class GroupCommandTests
         (await cluster.Operator.RunAsync("groups list")).Row("describe Empty 0 ");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Under_rpo_0_a_reset_is_on_the_secondary_when_it_returns_and_the_secondary_names_the_primary() =>
         Pair.RunAsync(Pair.Plan, async pair =>
         {

@@ -94,7 +94,7 @@ public sealed class GroupLagTests
         Assert.Equal("Orders 1", await LagAsync(cluster, "b"));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData(false)]
     [InlineData(true)]
     public Task A_topic_that_was_left_is_no_lag_and_its_offsets_can_be_deleted(bool isModern) => RunAsync(new(), async cluster =>

@@ -13,7 +13,7 @@ namespace Baton.Cluster.Tests.Commands;
 /// <summary><c>baton topics produce</c> and <c>tail</c>.</summary>
 public sealed class MessageCommandTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Tail_shows_the_last_messages_of_all_partitions_by_time() => KafkaScenario.RunAsync(async s =>
     {
         await s.Cluster.ExpectAsync("topics create Orders --partitions 3");
@@ -30,7 +30,7 @@ public sealed class MessageCommandTests
         Assert.Equal(["b", "d"], await TailAsync(s.Cluster, "Orders --from 1 -p 2"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Bytes_are_printed_as_text_that_cannot_control_the_terminal() => KafkaScenario.RunAsync(async s =>
     {
         var request = new ProduceMessagesRequest([new("\e[2Jé\n[red]"u8.ToArray(), [0xff, 0x00]), new([])]);
@@ -42,7 +42,7 @@ public sealed class MessageCommandTests
         Assert.EndsWith("(null) (empty)", rows[2], StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Tail_names_the_schema_id_of_what_looks_framed_and_keeps_the_bytes() => KafkaScenario.RunAsync(async s =>
     {
         var request = new ProduceMessagesRequest([new([0, 0, 1, 134, 161, 255], [0, 0, 0, 0, 7]), new(new byte[8], [0, 0, 0, 7])]);
@@ -69,7 +69,7 @@ public sealed class MessageCommandTests
         await s.Cluster.ExpectAsync("topics produce t --json", 0, "\"messages\":2000");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Tail_decodes_a_topic_whose_first_schema_id_is_on_a_later_page_and_in_a_header() => KafkaScenario.RunAsync(async s =>
     {
         NewMessage[][] batches = [[.. Enumerable.Repeat(new NewMessage([1]), 1_000)], [new([1], Headers: [new("schemaId", [(byte)'7'])])]];
@@ -99,7 +99,7 @@ public sealed class MessageCommandTests
         Assert.Equal(lines[^10..], await TailAsync(s.Cluster, "new"));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData("topics produce t", "E9800A000D410D0A0AFF", "E980,000D41,,FF")]
     [InlineData("topics produce t --keep-cr", "EFBBBF410D0A", "EFBBBF410D")]
     [InlineData("topics produce t --raw", "FFFE41000D000A00", "FFFE41000D00,00")]

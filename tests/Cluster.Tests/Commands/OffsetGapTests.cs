@@ -86,7 +86,7 @@ public sealed class OffsetGapTests
         await AssertCountsAsync(s.Cluster, s.Cluster.A, 8);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Markers_and_aborted_messages_do_not_count_but_those_of_an_open_transaction_do() => KafkaScenario.RunAsync(async s =>
     {
         await s.Cluster.ExpectAsync("topics produce t 0");

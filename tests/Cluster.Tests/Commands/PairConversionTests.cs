@@ -33,7 +33,7 @@ public sealed class PairConversionTests
         await cluster.ExpectAsync("switchover b --yes -c a", 1, "`baton attach`");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Until_then_a_new_topic_accepts_writes_on_neither_cluster() => RunAsync(async (_, a, b) =>
     {
         foreach (var cluster in new[] { a, b })
@@ -79,7 +79,7 @@ public sealed class PairConversionTests
         await AssertMirroredAsync(cluster, b, a, "one two");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_that_the_detach_does_not_reach_is_converted_after_its_promotion() => RunAsync(async (cluster, a, b) =>
     {
         Tap.Reject(cluster.B.Nodes[0], $"POST /channels/{Partition}/replicate", 503);

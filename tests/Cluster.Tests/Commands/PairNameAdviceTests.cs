@@ -44,7 +44,7 @@ public sealed class PairNameAdviceTests
         Assert.DoesNotContain("pair's name", await pair.Cluster.ExpectAsync("detach --yes -c a"), StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task After_an_automatic_promotion_a_primary_that_is_cut_off_gives_the_name_up_by_itself() => Pair.RunAsync(Named, async pair =>
     {
         var cluster = pair.Cluster;

@@ -15,7 +15,7 @@ public sealed class PartitionArgumentTests
     private static readonly ClusterPlan Plan = new() { Nodes = 2, Gateways = 1 };
     private static readonly string OrdersChannel = $"{KafkaNames.TopicOf("Orders")}-0";
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [ExtraData(true)]
     public Task A_name_means_the_topic_that_has_it_now(bool isOlder) => TestCluster.RunAsync(Plan, async cluster =>

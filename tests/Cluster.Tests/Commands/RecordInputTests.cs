@@ -112,7 +112,7 @@ public sealed class RecordInputTests
         await cluster.ExpectAsync($"topics produce small {options}", 0, "\"messages\":500,");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Tail_stops_at_the_ends_that_it_began_with_so_a_pipe_does_not_read_its_own_output() => RunAsync(async (s, cluster) =>
     {
         await s.CreateTopicAsync("wide", 12);
@@ -144,7 +144,7 @@ public sealed class RecordInputTests
         await cluster.ExpectAsync("topics produce three --json -p 2", 0, "\"partition\":2,");
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("--lines")]
     [InlineData("--raw")]
     [ExtraData("argument")]

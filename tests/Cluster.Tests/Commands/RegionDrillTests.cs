@@ -73,7 +73,7 @@ public sealed class RegionDrillTests
         await AssertFailsAsync("clusters");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_key_or_client_secret_that_one_cluster_rejects_fails_it() => RunAsync(async () =>
     {
         foreach (var (region, check) in new[] { (B, "promotion"), (A, "configuration") })
@@ -97,7 +97,7 @@ public sealed class RegionDrillTests
         Assert.Contains("`baton attach b --cluster a --rotate-tokens`", run.Row("WRONG"), StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_rejected_token_is_not_reported_again_as_a_broken_link() => RunAsync(async () =>
     {
         await ChangeReplicationSecretAsync(A, A.ControlPlane, A.Nodes[0]);
@@ -106,7 +106,7 @@ public sealed class RegionDrillTests
         await AssertFailsAsync("replication token");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_broken_link_to_a_running_primary_fails_it_and_so_does_a_change_that_it_holds_back() => RunAsync(async () =>
     {
         await Cluster.ExpectAsync("rpo 5000 --yes -c a");
@@ -118,7 +118,7 @@ public sealed class RegionDrillTests
         await AssertFailsAsync("lag", "replication token", "replication token on a", "configuration");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_node_or_queue_function_that_does_not_run_the_probe_fails_it() => RunAsync(async () =>
     {
         var tap = Tap.Reject(B.Nodes[0], NodeProbe, 503);
@@ -178,7 +178,7 @@ public sealed class RegionDrillTests
         Assert.Contains("b-ch0", run.Row("WRONG leaders: "), StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_Kafka_address_that_serves_something_else_fails_it_also_if_only_the_primary_still_gives_it_out() => RunAsync(async () =>
     {
         await RestartAsync(B.Gateways[0], $"Kafka:AdvertisedPort={Server.HttpPort}");
@@ -189,7 +189,7 @@ public sealed class RegionDrillTests
         (await AssertFailsAsync("Kafka address")).Row($"WRONG Kafka address: {B.Address}:{Server.HttpPort} ");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_pair_name_that_one_cluster_lacks_or_spells_otherwise_fails_it() => RunAsync(async () =>
     {
         string[] named = ["Kafka:PairPort=0", "Kafka:PairAdvertisedHost=pair.test"];
@@ -230,7 +230,7 @@ public sealed class RegionDrillTests
         await AssertFailsAsync("witness on a");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_channel_that_the_update_after_a_promotion_lacks_or_a_node_that_cannot_report_fails_it() => RunWithWitnessAsync(async () =>
     {
         foreach (var (region, check) in new[] { (A, "failback on a"), (B, "failback") })

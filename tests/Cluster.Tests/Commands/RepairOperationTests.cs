@@ -59,7 +59,7 @@ public sealed class RepairOperationTests
         await c.ExpectEventuallyAsync("status");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_repair_continues_on_the_next_leader() => TestCluster.RunAsync(Plan with { Nodes = 2 }, async c =>
     {
         var a = await DamagedAsync(c);
@@ -72,7 +72,7 @@ public sealed class RepairOperationTests
         Assert.Equal("first second third fourth fifth", await a.TextsAsync(Channel));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_loss_that_has_grown_since_its_confirmation_ends_the_repair() => TestCluster.RunAsync(Plan, async c =>
     {
         var a = await DamagedAsync(c);
@@ -139,7 +139,7 @@ public sealed class RepairOperationTests
             await c.ExpectAsync("repair --yes -c b", 0, Loss);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_scan_without_a_node_ends_and_calls_no_log_whole() => TestCluster.RunAsync(Plan, async c =>
     {
         await WriteAsync(c);

@@ -49,7 +49,7 @@ public sealed class RepairedTransactionTests
         await c.A.Client.UntilTimelineSaysAsync(Aborts);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_commit_that_was_decided_while_the_partition_was_closed_keeps_its_records() => TestCluster.RunAsync(Plan, async c =>
     {
         var producer = await BeginAsync(c);
@@ -61,7 +61,7 @@ public sealed class RepairedTransactionTests
         await AssertReadAsync(c, "first", "other");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_commit_between_the_scan_and_the_rewrite_keeps_its_records() => TestCluster.RunAsync(Plan, async c =>
     {
         var producer = await BeginAsync(c);
@@ -148,7 +148,7 @@ public sealed class RepairedTransactionTests
             await AssertReadAsync(c, "first second", "other");
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_partition_stays_as_it_is_while_the_coordinator_cannot_abort() => TestCluster.RunAsync(Plan, async c =>
     {
         var producer = await BeginAsync(c);
@@ -189,7 +189,7 @@ public sealed class RepairedTransactionTests
         await AssertReadAsync(c, "", "");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task One_command_repairs_the_metadata_and_then_the_partitions_and_asks_once() => TestCluster.RunAsync(Plan, async c =>
     {
         var producer = await BeginAsync(c);

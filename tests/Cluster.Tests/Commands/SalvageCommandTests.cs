@@ -15,7 +15,7 @@ public sealed class SalvageCommandTests
     /// <summary>More than one read returns.</summary>
     private static readonly string[] Lost = [.. Enumerable.Range(0, 1_002).Select(i => $"lost{i}")];
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task It_prints_what_only_the_former_primary_has_through_the_gateway_or_else_from_a_node() => RunAsync(async cluster =>
     {
         var listed = await cluster.Operator.RunAsync("salvage -c a");

@@ -49,7 +49,7 @@ public sealed class StatusCommandTests
             Assert.Matches("not respond.*clients", down.Split('\n')[^1]);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task It_waits_for_a_channel_that_is_opening() =>
         TestCluster.RunAsync(Plan, async cluster =>
         {
@@ -97,7 +97,7 @@ public sealed class StatusCommandTests
         Assert.Matches("^The cluster's state cannot be read.*throttl", run.Error);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_failing_job_of_the_gateway_is_shown_with_the_next_step() => TestCluster.RunAsync(Plan, async cluster =>
     {
         cluster.A.Gateways[0].Settings.AddRange(["Oidc:Issuer=https://issuer.test", "Oidc:Audience=baton"]);
@@ -108,7 +108,7 @@ public sealed class StatusCommandTests
         await cluster.ExpectAsync("status", 1, "Check Oidc:Issuer");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_primary_reads_the_lag_of_each_partition_and_a_mirror_that_cannot_be_checked_is_a_problem() =>
         Pair.RunAsync(Pair.Plan, async pair =>
         {

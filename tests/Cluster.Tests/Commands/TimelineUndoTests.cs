@@ -76,7 +76,7 @@ public sealed class TimelineUndoTests
             await s.Cluster.ExpectAsync($"{restore}-2", isKept ? 0 : 1);
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("file.delete.delay.ms=1m")]
     [ExtraData("cleanup.policy=compact --config max.compaction.lag.ms=1h")]
     public Task A_script_may_shorten_a_window_that_keeps_nothing_and_a_terminal_is_asked(string config) => KafkaScenario.RunAsync(async s =>
@@ -168,7 +168,7 @@ public sealed class TimelineUndoTests
         Assert.Equal(shown + 1, (await s.Http.GetAsync<List<ChangeEntry>>("api/timeline")).Sum(e => e.Was?.Count ?? 0));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Both_clusters_show_deleted_records_offsets_and_groups() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;

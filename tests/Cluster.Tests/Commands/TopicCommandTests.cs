@@ -62,7 +62,7 @@ public sealed class TopicCommandTests
             Assert.DoesNotContain("topic config", (await cluster.Operator.RunAsync("doctor")).Output, StringComparison.Ordinal);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Doctor_names_a_large_topic_until_its_retention_is_chosen() => RunAsync(async (cluster, _) =>
     {
         const string Fix = "topics alter plain --config retention.bytes=-1";
@@ -128,7 +128,7 @@ public sealed class TopicCommandTests
         Assert.Empty(writes.Requests);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_is_created_altered_despite_an_invalid_stored_value_and_deleted_by_its_id() => RunAsync(async (cluster, a) =>
     {
         var writes = Tap.Watch(cluster.A.Gateways[0], Writes);

@@ -62,7 +62,7 @@ public sealed class TopicRpoTests
         Assert.Equal("old", await b.TextsAsync(await b.ChannelOfAsync("logs")));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_pair_with_RPO_0_does_not_give_up_its_copy_of_a_shortened_topic() => ShortenedAsync(async (cluster, _) =>
     {
         await cluster.ExpectAsync("rpo 0 --yes -c a");

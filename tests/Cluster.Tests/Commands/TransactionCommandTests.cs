@@ -128,7 +128,7 @@ public sealed class TransactionCommandTests
         Assert.DoesNotContain('\u202e', groups + listed + aborted);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData(Job, Topic, true, Job)]
     [InlineData("other", Topic, true, null)]
     [InlineData(Job, "other", false, null)]

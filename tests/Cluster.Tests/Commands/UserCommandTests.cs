@@ -21,7 +21,7 @@ public sealed class UserCommandTests
 
     private MetadataState State => _cluster.A.Nodes[0].Services.GetRequiredService<MetadataCopy>().State;
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Add_prints_a_password_of_which_the_cluster_gets_only_verifiers_for_both_mechanisms() => RunAsync(async () =>
     {
         var writes = Tap.Watch(Gateway, Writes);
@@ -69,7 +69,7 @@ public sealed class UserCommandTests
         Assert.Equal((0, 2), (Accepting(second), Accepting(fourth)));
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_rotation_does_not_bring_back_a_user_that_was_removed_meanwhile() => RunAsync(async () =>
     {
         await WriteAsync(Ann());
@@ -146,7 +146,7 @@ public sealed class UserCommandTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task List_and_show_print_the_ACLs_and_no_part_of_a_verifier() => RunAsync(async () =>
     {
         var verifier = Ann().Verifiers[0].RotatedTo("new"u8);
@@ -164,7 +164,7 @@ public sealed class UserCommandTests
             part => Assert.DoesNotContain(part, list.Output + show.Output + json.Output, StringComparison.Ordinal));
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task Remove_takes_a_user_with_its_ACLs_and_ACLs_that_have_no_user() => RunAsync(async () =>
     {
         await WriteAsync(Ann(), new CreateAcls([Reads("ann", "a"), Reads("gone", "a"), Reads("*", "a")]));

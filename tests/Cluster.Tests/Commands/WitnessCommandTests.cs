@@ -16,7 +16,7 @@ public sealed class WitnessCommandTests
 
     private static readonly TimeSpan ShortDelay = TimeSpan.FromSeconds(10), LongDelay = TimeSpan.FromHours(1);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Set_takes_the_URL_from_each_source_and_sends_its_query_as_the_token() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var (cluster, url, file) = (pair.Cluster, pair.Cluster.WitnessUrl, pair.Cluster.Operator.PathOf("witness.url"));
@@ -42,7 +42,7 @@ public sealed class WitnessCommandTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Set_fails_if_only_the_primary_can_write_the_blob() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;

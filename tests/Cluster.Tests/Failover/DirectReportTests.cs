@@ -29,7 +29,7 @@ public sealed class DirectReportTests
         Assert.Empty(reports.Requests);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData(false)]
     [InlineData(true)]
     public Task A_node_has_a_silent_leader_replaced(bool areDown) => RunAsync(nodes: 2, [], async (cluster, leader) =>
@@ -43,7 +43,7 @@ public sealed class DirectReportTests
         await cluster.A.Client.UntilTimelineSaysAsync($"Node {leader} is gone");
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData(false)]
     [InlineData(true)]
     public Task A_gateway_has_a_silent_leader_replaced(bool areDown) => RunAsync(nodes: 2, [NoFailover], async (cluster, leader) =>
@@ -98,7 +98,7 @@ public sealed class DirectReportTests
             Assert.Single(await cluster.A.Client.TimelineAsync(), entry => entry.Kind == "failover");
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData(false)]
     [InlineData(true)]
     public Task A_witness_promotes_the_secondary_and_restores_the_pair(bool areDown) => WitnessedPair.ProtectedAsync(async pair =>

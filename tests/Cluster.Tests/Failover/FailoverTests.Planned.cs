@@ -80,7 +80,7 @@ public sealed partial class FailoverTests
         void AssertLogged(string text) => Assert.Contains(log, line => line.Contains(text, StringComparison.Ordinal));
     }
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_drill_keeps_every_promise_and_leaves_the_cluster_as_it_was() => UnderLoadAsync(async (a, leader, _) =>
     {
         await a.Cluster.ExpectEventuallyAsync($"drill {leader} --dry-run");

@@ -70,7 +70,7 @@ public sealed partial class FailoverTests
     });
 
     // The cooldown of a suspicion must not hold back the report of a process that did end.
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public Task A_leader_that_is_killed_again_and_again_is_replaced_each_time() => UnderLoadAsync(async (a, leader, _) =>
     {
         var term = (await a.ChannelAsync(Channel)).Term;
@@ -101,7 +101,7 @@ public sealed partial class FailoverTests
         Assert.DoesNotContain("old leader", await a.TextsAsync(Channel), StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public Task A_leader_killed_in_a_pause_is_replaced_when_that_is_lifted() => UnderLoadAsync(async (a, leader, _) =>
     {
         var term = (await a.ChannelAsync(Channel)).Term;

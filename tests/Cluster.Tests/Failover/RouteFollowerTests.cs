@@ -209,7 +209,7 @@ public sealed class RouteFollowerTests
         await UntilPolledAsync("failed", "node");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Before_the_first_route_requests_are_held_and_the_gateway_says_that_it_is_not_well() => RunAsync(async () =>
     {
         var away = Tap.Intercept(_cluster.A.ControlPlane, Route, Reset);

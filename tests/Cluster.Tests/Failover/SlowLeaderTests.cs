@@ -21,7 +21,7 @@ public sealed class SlowLeaderTests
     private static readonly TimeSpan Delay = TimeSpan.FromSeconds(8);
     private static readonly string[] DefaultTimeouts = ["Gateway:HoldMs=5000", "Gateway:AttemptTimeoutMs=2000"];
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(Lookups)]
     [InlineData(Deletions)]
     public Task A_slow_request_is_sent_once_and_succeeds(string route) => RunAsync(async s =>
@@ -32,7 +32,7 @@ public sealed class SlowLeaderTests
         Assert.Single(calls.Requests);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(Lookups, KafkaError.RequestTimedOut)]
     [InlineData(Deletions, KafkaError.RequestTimedOut)]
     [InlineData("GET /metadata/topics/other", KafkaError.LeaderNotAvailable)]
@@ -72,7 +72,7 @@ public sealed class SlowLeaderTests
         Assert.Empty(await s.Client.ErrorsAsync(RequestOf(Lookups)));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_slow_fetch_is_sent_once_and_returns_its_records() => RunAsync(async s =>
     {
         var fetches = LinkTap.Fetches(s.Node, async (_, node) =>

@@ -96,7 +96,7 @@ public sealed class CredentialTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Describe_on_the_cluster_reads_no_message_and_changes_nothing() => RunAsync(nodes: 1, async s =>
     {
         await CreateUsersAsync(s, ["monitor"], Access.KafkaUsers.OnCluster("monitor", AclOperation.Describe));
@@ -170,7 +170,7 @@ public sealed class CredentialTests
         Assert.Equal("HTTP/1.1 401 Unauthorized", await reader.ReadLineAsync());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_alternate_client_secret_is_accepted_and_not_sent_to_nodes() =>
         RunAsync(nodes: 1, ["Cluster:AlternateClientSecret=alternate-client-secret"], async s =>
         {

@@ -81,7 +81,7 @@ public sealed class ForwardingTests
         await s.AssertNoReportAsync();
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_error_that_a_retry_would_not_change_is_passed_on_at_once_with_its_headers() => RunAsync(nodes: 1, async s =>
     {
         foreach (var code in Enum.GetValues<ApiErrorCode>().Except([ApiErrorCode.NotLeader, ApiErrorCode.Unavailable]))
@@ -101,7 +101,7 @@ public sealed class ForwardingTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_response_is_buffered_up_to_8_MiB_and_streamed_beyond() => RunAsync(nodes: 1, async s =>
     {
         var (reads, text) = (Tap.Watch(s.Leader, Reads), new string('x', 900_000));
@@ -127,7 +127,7 @@ public sealed class ForwardingTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Of_a_transactions_requests_only_the_appends_get_a_producer_id() => RunAsync(nodes: 1, async s =>
     {
         var posts = Tap.Watch(s.Leader, "POST *");
@@ -165,7 +165,7 @@ public sealed class ForwardingTests
         Assert.Equal("header body", await s.Client.TextsAsync("ch"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_metadata_goes_to_its_leader_or_to_any_node_if_the_route_has_none() => RunAsync(nodes: 1, async s =>
     {
         var (commands, reads) = (Tap.Watch(s.Leader, "POST /metadata/commands"), Tap.Watch(s.Leader, "GET /metadata/topics/t"));
@@ -200,7 +200,7 @@ public sealed class ForwardingTests
         Assert.Contains("topic fresh was deleted", problem.Detail, StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_client_that_disconnects_ends_its_request_at_the_node() => RunAsync(nodes: 1, async s =>
     {
         var atNode = CancellationToken.None;

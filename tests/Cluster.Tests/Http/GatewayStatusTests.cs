@@ -13,7 +13,7 @@ namespace Baton.Cluster.Tests.Http;
 /// <summary>What a gateway says of its work.</summary>
 public sealed class GatewayStatusTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_metrics_count_requests_retries_and_polls_with_the_labels_of_the_manual() => RunAsync(nodes: 1, async s =>
     {
         await s.RestartGatewayAsync();

@@ -92,7 +92,7 @@ public sealed class LeaderChangeTests
         await s.AssertNoReportAsync();
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_node_that_only_a_hint_names_is_not_reported_before_the_route_has_its_incarnation() => RunAsync(nodes: 2, async s =>
     {
         await s.Other.TerminateForNowAsync();
@@ -115,7 +115,7 @@ public sealed class LeaderChangeTests
         await append;
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_unknown_channel_gets_no_producer_and_a_new_one_is_awaited_beyond_an_older_route() => RunAsync(nodes: 1, async s =>
     {
         await s.FailAppendAsync(ApiErrorCode.NotFound, "nothing");

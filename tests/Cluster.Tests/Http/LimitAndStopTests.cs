@@ -73,7 +73,7 @@ public sealed class LimitAndStopTests
         Assert.Equal("m", await s.Client.TextsAsync("ch"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task After_SIGTERM_a_long_poll_of_an_offline_channel_gets_503_with_the_reason() =>
         RunAsync(nodes: 1, ["Gateway:HoldMs=1000"], async s =>
         {

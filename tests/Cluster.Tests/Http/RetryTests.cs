@@ -14,7 +14,7 @@ namespace Baton.Cluster.Tests.Http;
 /// <summary>Attempts that fail while the leader stays the same.</summary>
 public sealed class RetryTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task After_a_reset_an_append_is_retried_with_its_sequence_and_the_next_has_the_next() => RunAsync(nodes: 1, async s =>
     {
         var appends = new List<TappedRequest>();
@@ -113,7 +113,7 @@ public sealed class RetryTests
             await s.AssertNoReportAsync();
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_leader_that_is_reachable_again_gets_what_was_held_without_a_new_route() =>
         RunAsync(nodes: 1, ["Gateway:ConnectTimeoutMs=200"], async s =>
         {
@@ -128,7 +128,7 @@ public sealed class RetryTests
             Assert.Equal(route, s.Route);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_silent_node_uses_up_the_hold_time_and_the_503_says_what_was_waited_for() =>
         RunAsync(nodes: 1, ["Gateway:HoldMs=300"], async s =>
         {
@@ -151,7 +151,7 @@ public sealed class RetryTests
                 (await s.FailAppendAsync(ApiErrorCode.Unavailable)).Detail);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_long_poll_may_outlast_the_attempt_timeout_and_the_hold_time() =>
         RunAsync(nodes: 1, ["Gateway:AttemptTimeoutMs=100", "Gateway:HoldMs=100"], async s =>
         {

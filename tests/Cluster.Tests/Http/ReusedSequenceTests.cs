@@ -77,7 +77,7 @@ public sealed class ReusedSequenceTests
         }
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("metadata/commands")]
     [InlineData("metadata/reset-offsets")]
     public Task A_metadata_request_is_compared_as_it_was_sent_although_it_has_changed_the_state(string path) =>

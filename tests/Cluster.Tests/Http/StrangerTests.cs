@@ -75,7 +75,7 @@ public sealed class StrangerTests
         await s.AssertNoReportAsync();
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task With_a_first_release_route_that_names_no_cluster_the_nodes_id_is_still_checked() => RunAsync(nodes: 1, async s =>
     {
         await s.RewriteRoutesAsync(route => route with { ClusterId = null });

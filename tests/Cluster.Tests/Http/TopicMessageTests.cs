@@ -14,7 +14,7 @@ namespace Baton.Cluster.Tests.Http;
 /// <summary><c>/topics/{topic}/partitions/{partition}/messages</c>.</summary>
 public sealed class TopicMessageTests
 {
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("orders")]
     [InlineData("Shop.Payments_v2")]
     public Task A_first_write_creates_the_topic_and_Kafka_clients_read_what_it_sent(string topic) => KafkaScenario.RunAsync(async s =>
@@ -34,7 +34,7 @@ public sealed class TopicMessageTests
         Assert.Equal([(0, 1, 2), (null, null, 0)], records.Select(r => (r.Key?.Length, r.Value?.Length, r.Headers.Count)));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_name_means_todays_topic_after_it_was_deleted_created_again_and_restored() => KafkaScenario.RunAsync(async s =>
     {
         await ProduceAsync(s, "clicks", "old");
@@ -83,7 +83,7 @@ public sealed class TopicMessageTests
         Assert.Equal(["after"], TextsOf(await reading));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_write_is_in_the_log_once_when_the_gateway_or_its_client_repeats_it() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t");

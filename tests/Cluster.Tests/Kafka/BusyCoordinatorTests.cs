@@ -63,7 +63,7 @@ public sealed class BusyCoordinatorTests
             Assert.Empty(await s.Client.ErrorsAsync(new ConsumerGroupHeartbeatRequest("g", "m", joined.MemberEpoch)));
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData(null, KafkaError.None)]
     [ExtraData(45_000, KafkaError.None)]
     [InlineData(6_000, KafkaError.CoordinatorLoadInProgress)]
@@ -102,7 +102,7 @@ public sealed class BusyCoordinatorTests
         Assert.Empty(await leave);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task A_slow_leader_gets_a_marker_once_and_its_successor_gets_it_without_that_wait(bool moves) => KafkaScenario.RunAsync(

@@ -72,7 +72,7 @@ public sealed class ClassicGroupTests
         Assert.InRange((s.Cluster.Now - began).TotalSeconds, 0, 1);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Sessions_run_from_the_takeover_although_nobody_asks_for_the_group() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t");
@@ -115,7 +115,7 @@ public sealed class ClassicGroupTests
         Assert.Equal(("Dead", "", ""), await DescribeAsync(s.Client));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Any_offset_reads_back_as_committed_also_from_a_transaction() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t");

@@ -35,7 +35,7 @@ public sealed class ConfigAdminTests
         }
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("retention.ms=-1", "-1")]
     [InlineData("retention.ms=94608000000", "-1")]
     [InlineData("retention.bytes=5 retention.ms=-1", "5")]
@@ -54,7 +54,7 @@ public sealed class ConfigAdminTests
             Assert.Equal(bytes, configs["retention.bytes"].Value);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_default_size_trims_no_topic_with_its_own_time() => KafkaScenario.RunAsync(["Wal:RetainBytes=10000"], async s =>
     {
         await s.CreateTopicAsync("kept", 1, "retention.ms=86400000");
@@ -70,7 +70,7 @@ public sealed class ConfigAdminTests
         Assert.Equal(KafkaError.None, (await s.Client.FetchAsync("kept"))[0].Error);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_broker_shows_the_settings_of_a_cluster_without_topics()
     {
         (string Setting, string Config, string Value)[] changed =
@@ -165,7 +165,7 @@ public sealed class ConfigAdminTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_new_topic_gets_the_default_configs_however_it_is_created() => KafkaScenario.RunAsync([Defaults], async s =>
     {
         await s.CreateTopicAsync("Admin");

@@ -61,7 +61,7 @@ public sealed class ConnectionLimitTests
             using var third = await s.ConnectAsync();
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("gateway_connections")]
     [InlineData("node_connections")]
     public Task A_full_http_listener_replaces_unused_connections_and_none_with_a_request(string limit) =>
@@ -138,7 +138,7 @@ public sealed class ConnectionLimitTests
             }
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Librdkafka_gets_no_keepalive_before_its_login() => KafkaScenario.RunAsync(["Kafka:MaxIdleMs=10000"], async s =>
     {
         using var client = await s.Cluster.ConnectWithoutLoginAsync(s.Cluster.A);
@@ -149,7 +149,7 @@ public sealed class ConnectionLimitTests
         Assert.Equal((true, 0), (client.IsClosed, client.KeepAlives.Count));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Both_kafka_listeners_share_one_limit() =>
         KafkaScenario.RunAsync(KafkaScenario.Smallest with { HasPairName = true, Settings = ["Kafka:MaxConnections=2"] }, async s =>
         {
@@ -159,7 +159,7 @@ public sealed class ConnectionLimitTests
             await Assert.ThrowsAsync<IOException>(() => s.Cluster.ConnectByPairNameAsync());
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Requests_without_a_login_do_not_keep_a_connection_open() => KafkaScenario.RunAsync(["Kafka:MaxIdleMs=10000"], async s =>
     {
         using var silent = await s.Cluster.ConnectWithoutLoginAsync(s.Cluster.A);

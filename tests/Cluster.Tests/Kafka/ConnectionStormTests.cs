@@ -73,7 +73,7 @@ public sealed class ConnectionStormTests
         await before;
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Each_client_of_a_shared_read_gets_what_its_own_acls_allow() => RunAsync(async s =>
     {
         await s.AddUserAsync("app", KafkaUsers.OnTopic("app", AclOperation.Describe, "a"));
@@ -86,7 +86,7 @@ public sealed class ConnectionStormTests
         Assert.Equal([3, 1, 3], all.Select(response => response.Topics.Count));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Producers_of_new_topics_share_their_creation() => KafkaScenario.RunAsync(async s =>
     {
         var clients = await ConnectAllAsync(s);
@@ -125,7 +125,7 @@ public sealed class ConnectionStormTests
         Assert.Empty(await held);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Logins_with_one_password_derive_its_keys_once_and_each_producer_gets_its_own_id() => KafkaScenario.RunAsync(async s =>
     {
         await s.AddUserAsync("app");

@@ -17,7 +17,7 @@ public sealed class ConnectionTests
         Assert.Equal(sent, (await Task.WhenAll(s.Client.ReadAsync(), s.Client.ReadAsync())).Select(CorrelationId));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Before_its_login_a_client_only_learns_how_to_log_in() => KafkaScenario.RunAsync(async s =>
     {
         var listings = Tap.Watch(s.Node, "GET /metadata/topics");

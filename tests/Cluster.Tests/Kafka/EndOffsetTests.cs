@@ -47,7 +47,7 @@ public sealed class EndOffsetTests
             await cluster.EventuallyAsync("b stands in again", async () => await atB.LeadersAsync(Topic) is [B]);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_gateway_that_has_not_heard_of_a_switchover_gives_no_end() => RunAsync(async (cluster, atA, _) =>
     {
         var (node, role) = (cluster.A.Nodes[0], cluster.A.Role);

@@ -64,7 +64,7 @@ public sealed class GroupConfigTests
             await s.Cluster.EventuallyAsync("only the configured group is empty", async () => await CountMembersAsync(s.Client) is [0, 1]);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_gets_the_configs_and_applies_them_after_a_promotion() =>
         Pair.RunAsync(Pair.Plan, async pair =>
         {

@@ -11,7 +11,7 @@ namespace Baton.Cluster.Tests.Kafka;
 public sealed class GroupPositionTests
 {
     [Fact]
-    [Tier(Tier.Quick)]
+    [Tier(Tier.Gate)]
     public Task A_group_gets_the_first_messages_of_an_added_partition() => RunAsync(async app =>
     {
         await app.Group.BeginAsync(app.Client);
@@ -21,7 +21,7 @@ public sealed class GroupPositionTests
         await app.AssertMissesNothingAsync();
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData(false)]
     [InlineData(true)]
     public Task A_group_that_has_never_committed_starts_in_an_added_partition_only_until_it_leaves(bool usesConsumerProtocol) =>
@@ -58,7 +58,7 @@ public sealed class GroupPositionTests
         Assert.Equal("1 0", await app.OffsetsAsync(0, 1));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_restore_gives_the_start_to_a_group_that_reads_the_topic_and_has_not_committed() => RunAsync(async app =>
     {
         await app.BeginToReadAsync();
@@ -80,7 +80,7 @@ public sealed class GroupPositionTests
         Assert.Equal("0 0", await app.OffsetsAsync(0, 1));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_most_offsets_that_added_partitions_may_need_fit_one_append() => RunAsync(async app =>
     {
         const int groups = 1_000;
@@ -105,7 +105,7 @@ public sealed class GroupPositionTests
         Assert.Equal(1, app.Group.ReadCount);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("topics restore t --at AT --replace --yes")]
     [InlineData("topics restore other --at AT --replace --group g --yes")]
     [ExtraData("groups reset g --as-of AT --yes")]

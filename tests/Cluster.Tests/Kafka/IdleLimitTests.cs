@@ -16,7 +16,7 @@ public sealed class IdleLimitTests
     private static readonly byte[] Subscription = [0, 0, 0, 0, 0, 1, 0, 1, (byte)'t', 255, 255, 255, 255];
     private static readonly JoinGroupRequest Join = new(Group, 6_000, 120_000, "", null, "consumer", [new("range", Subscription)], null);
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData("apache-kafka-java", KafkaError.NotCoordinator)]
     [ExtraData("librdkafka", KafkaError.NotCoordinator)]
     [ExtraData("", KafkaError.NotCoordinator)]
@@ -108,7 +108,7 @@ public sealed class IdleLimitTests
         Assert.Equal(KafkaError.None, fetched.Topics[0].Partitions[0].Error);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_produce_times_out_with_its_wait_for_admission_included() =>
         KafkaScenario.RunAsync([.. Limit, "Kafka:MaxBatchesInFlight=1"], async s =>
         {

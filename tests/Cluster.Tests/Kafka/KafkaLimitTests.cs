@@ -13,7 +13,7 @@ namespace Baton.Cluster.Tests.Kafka;
 /// <summary>Requests at a limit, and requests about many partitions or offsets.</summary>
 public sealed class KafkaLimitTests
 {
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task One_partition_too_many_is_rejected_logged_and_counted(bool grows)

@@ -29,7 +29,7 @@ public sealed class OffsetBarrierTests
         Assert.Equal(ApiErrorCode.NotLeader, await CheckAsync(replaced, Topic));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_node_gives_no_end_for_a_later_term_than_its_own() => KafkaScenario.RunAsync(async scenario =>
     {
         await scenario.CreateTopicAsync(Topic);

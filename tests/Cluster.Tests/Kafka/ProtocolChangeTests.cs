@@ -47,7 +47,7 @@ public sealed class ProtocolChangeTests
             Assert.Empty(application.Errors);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Members_of_both_protocols_keep_their_partitions_through_a_switchover() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var application = await StartMixedAsync(pair);

@@ -80,7 +80,7 @@ public sealed class ReplicationFactorTests
             await UntilPlacedAsync(s.Http, 2);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_applies_the_factor_and_can_change_it_after_a_switchover() =>
         Pair.RunAsync(Pair.Plan with { Nodes = 2 }, async pair =>
         {

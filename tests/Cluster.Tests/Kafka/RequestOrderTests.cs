@@ -26,7 +26,7 @@ public sealed class RequestOrderTests
 
     private KafkaConnection Client => _scenario.Client;
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_burst_of_commits_reaches_the_coordinator_in_order_in_two_requests_and_each_gets_its_own_response() =>
         RunAsync(Commits, async () =>
         {
@@ -72,7 +72,7 @@ public sealed class RequestOrderTests
         Assert.Equal([Commits, Commits, "/groups/offsets", Commits, Commits, "/groups/leave"], _arrived);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_heartbeat_that_releases_partitions_does_not_overtake_the_commit_of_their_offsets() => RunAsync(Commits, async () =>
     {
         var responses = SendAsync(Commit(1), new ConsumerGroupHeartbeatRequest(Group, "m", 1, TopicPartitions: []));
@@ -95,7 +95,7 @@ public sealed class RequestOrderTests
         Assert.Equal("other", _commits.Single().Request.GroupId);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(-1)]
     [InlineData(0)]
     public Task Reads_behind_a_produce_see_its_records(short acks) => RunAsync(Batch, async () =>
@@ -112,7 +112,7 @@ public sealed class RequestOrderTests
         Assert.False((await fetched)[0].Records.IsEmpty);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_deletion_of_all_records_names_the_end_behind_the_produce_before_it_so_a_late_attempt_deletes_no_more() =>
         RunAsync(Batch, async () =>
         {
@@ -125,7 +125,7 @@ public sealed class RequestOrderTests
             Assert.Equal("""{"beforeLsn":2}""", deletions.Requests.Single().Body);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Produces_behind_the_creation_of_their_topic_keep_their_order_and_its_deletion_comes_last() => RunAsync(Commands, async () =>
     {
         const int Batches = 30;
@@ -142,7 +142,7 @@ public sealed class RequestOrderTests
         Assert.Equal(KafkaError.UnknownTopicOrPartition, (await metadata).Topics[0].Error);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_produce_waits_for_the_metadata_request_that_creates_its_topic() => RunAsync(Commands, async () =>
     {
         _ = SendAsync(new MetadataRequest([new("new")]));

@@ -11,7 +11,7 @@ namespace Baton.Cluster.Tests.Kafka;
 /// <summary>Produce, Fetch and Metadata in situations that a real client does not bring about on demand.</summary>
 public sealed class RequestTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Batches_with_acks_0_are_written_although_their_producer_has_disconnected() => KafkaScenario.RunAsync(async s =>
     {
         const int Count = 200;
@@ -43,7 +43,7 @@ public sealed class RequestTests
         Assert.Empty(await s.Http.ReadAsync("t-0"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_leader_that_fails_again_and_again_costs_no_message_no_error_and_no_order() => KafkaScenario.RunAsync(async s =>
     {
         const int Count = 40, InFlight = 5;

@@ -86,7 +86,7 @@ public sealed class ThrottlingTests
                 .Value("baton_gateway_throttled_requests_total", ("quota", Quota.Produce)));
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData(0)]
     [InlineData(17)]
     public Task Librdkafka_gets_keepalives_while_it_is_muted(int sendsAfterSeconds) =>
@@ -128,7 +128,7 @@ public sealed class ThrottlingTests
             Assert.InRange((s.Cluster.Now - began).TotalSeconds, 29.5, 31);
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData("removal")]
     [InlineData("raise")]
     [ExtraData("shutdown")]
@@ -148,7 +148,7 @@ public sealed class ThrottlingTests
         Assert.InRange((s.Cluster.Now - began).TotalSeconds, 0, 3);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_request_whose_client_gives_up_is_neither_written_nor_counted() => RunAsync(OfProducer, async s =>
     {
         using KafkaConnection first = await ConnectAsync(s), second = await ConnectAsync(s);
@@ -190,7 +190,7 @@ public sealed class ThrottlingTests
         Assert.Equal((2_000, session, 0), (incremental.ThrottleMs, incremental.SessionId, incremental.Topics.Count));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(5)]
     [InlineData(10)]
     public Task A_throttled_fetch_of_an_old_version_names_no_partition_and_so_no_false_watermark(short version) =>
@@ -276,7 +276,7 @@ public sealed class ThrottlingTests
         QuotaUsage Find(string user, string clientId) => throttles.Find(new(Quota.Produce, user, clientId))!;
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(Quota.Produce)]
     [InlineData(Quota.Consume)]
     public Task A_user_over_its_quota_gets_429_or_waits_over_HTTP_and_the_secret_does_not(string key) =>

@@ -53,7 +53,7 @@ public sealed class TopicAdminTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_that_asks_for_more_than_Baton_can_do_is_created_with_its_configs() =>
         KafkaScenario.RunAsync(["Kafka:BrokerIds=9"], async s =>
         {
@@ -91,7 +91,7 @@ public sealed class TopicAdminTests
         Every.Item(created, t => Assert.Equal(KafkaError.None, t.Error));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_creation_that_outlasts_its_timeout_gets_REQUEST_TIMED_OUT_and_goes_on() => KafkaScenario.RunAsync(async s =>
     {
         s.Node.Pause(TimeSpan.FromSeconds(1));
@@ -102,7 +102,7 @@ public sealed class TopicAdminTests
         await s.Cluster.EventuallyAsync("the topic exists", async () => await ListAsync(s.Client) == "slow");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_creation_is_retried_with_one_sequence_for_longer_than_the_gateway_holds_other_requests() =>
         KafkaScenario.RunAsync(["Gateway:HoldMs=1000", "Metadata:ForwardTimeoutMs=500"], async s =>
         {
@@ -151,7 +151,7 @@ public sealed class TopicAdminTests
         Assert.Contains("was created, but creating its channels failed", created.ErrorMessage, StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Under_RPO_0_a_topic_is_said_to_exist_once_the_secondary_has_the_metadata_of_that_moment() =>
         Pair.RunAsync(Pair.Plan, async pair =>
         {
@@ -187,7 +187,7 @@ public sealed class TopicAdminTests
         Assert.Equal("a b c", await ListAsync(s.Client));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_is_deleted_by_its_id_and_not_by_that_of_an_earlier_one_of_its_name() => KafkaScenario.RunAsync(async s =>
     {
         var delete = new DeleteTopicsRequest([new(null, (await CreateAsync(s.Client, Long, Topic("t")))[0].TopicId)], [], 0);

@@ -12,7 +12,7 @@ namespace Baton.Cluster.Tests.Kafka;
 /// <summary>Requests that name a topic by its id. Topics are created and deleted at the node, as another gateway would.</summary>
 public sealed class TopicIdTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_gateway_that_has_never_seen_a_topic_describes_and_reads_it_by_its_id() => KafkaScenario.RunAsync(async s =>
     {
         var id = await CreateElsewhereAsync(s, 2);
@@ -40,7 +40,7 @@ public sealed class TopicIdTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_id_of_a_deleted_topic_never_reads_a_new_topic_of_its_name() => KafkaScenario.RunAsync(async s =>
     {
         var old = await CreateElsewhereAsync(s, 2);
@@ -54,7 +54,7 @@ public sealed class TopicIdTests
         Assert.Equal((KafkaError.None, true), await FetchAsync(s, id));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_gateway_forgets_a_topic_that_was_deleted_elsewhere_without_being_asked_for_it() => KafkaScenario.RunAsync(async s =>
     {
         await CreateElsewhereAsync(s, 2);
@@ -81,7 +81,7 @@ public sealed class TopicIdTests
         Assert.Empty(await s.Http.TopicsAsync());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_id_is_not_called_unknown_while_the_metadata_has_no_leader() => KafkaScenario.RunAsync(async s =>
     {
         await s.Client.CallAsync<MetadataResponse>(new MetadataRequest(null));

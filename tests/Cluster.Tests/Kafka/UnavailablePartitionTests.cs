@@ -93,7 +93,7 @@ public sealed class UnavailablePartitionTests
         Assert.Empty(await both);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task No_batch_is_given_up_while_all_partitions_of_its_connection_are_unavailable() => RunAsync(async (s, leader) =>
     {
         await Task.WhenAll(s.Client.WriteAsync(Plain(), Healthy), s.Client.WriteAsync(Plain(), Sick));
@@ -146,7 +146,7 @@ public sealed class UnavailablePartitionTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Metadata_waits_once_for_a_dead_metadata_leader_and_then_names_the_known_topics_at_once() => RunAsync(async (s, leader) =>
     {
         var request = new MetadataRequest([new("t"), new("unknown")], AllowAutoTopicCreation: false);

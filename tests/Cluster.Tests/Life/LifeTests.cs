@@ -11,7 +11,10 @@ public sealed class LifeTests
     /// <summary>A multiple of eight, so that each night has every shape equally often, with and without procedures.</summary>
     private const int LivesPerNight = 40;
 
-    public static TheoryData<int> FixedSeeds { get; } = [.. FixedLives.All.Select(life => life.Seed)];
+    /// <summary>These two take as long as the other eight together, and run only at night.</summary>
+    private static readonly int[] LongSeeds = [5, 6];
+
+    public static TheoryData<int> FixedSeeds { get; } = [.. FixedLives.All.Select(life => life.Seed).Except(Sampled.All ? [] : LongSeeds)];
 
     public static TheoryData<int> NightlyLives { get; } = [.. Enumerable.Range(0, LivesPerNight)];
 
@@ -36,9 +39,9 @@ public sealed class LifeTests
         Assert.True(summary.StandbyRecords > 0 || FixedLives.All[seed].SetUp.HasFlag(Features.Pages));
     });
 
-    [Theory, Tier(Tier.Gate)]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(6)]
-    [ExtraData(7)]
+    [InlineData(7)]
     public Task A_pair_with_aged_logs_keeps_every_promise_through_two_promotions_with_its_journals_in_tables(int seed) =>
         AssertKeptAsync(FixedLives.All[seed] with { Settings = [LifePlan.TableJournal] }, summary => Assert.Empty(summary.Skipped));
 

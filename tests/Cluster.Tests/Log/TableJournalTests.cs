@@ -15,7 +15,7 @@ public sealed class TableJournalTests
 
     private static readonly TimeSpan Downtime = TimeSpan.FromSeconds(2);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Writes_go_on_in_blobs_while_their_table_is_throttled_and_outlast_a_crash() => RunAsync(async (cluster, load, writes) =>
     {
         cluster.A.Storage.Faults = (_, request) => StorageService.IsJournalWrite(request) ? StorageFault.Throttled : StorageFault.None;
@@ -46,7 +46,7 @@ public sealed class TableJournalTests
             StorageService.IsJournalWrite(request) || request.RequestUri!.AbsolutePath.Contains("/WalJournals", StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_journal_in_blobs_stays_there_while_all_tables_are_down() => RunAsync(async (cluster, load, writes) =>
     {
         var producer = await NewProducerAsync(cluster);
@@ -84,7 +84,7 @@ public sealed class TableJournalTests
         cluster.A.BusiestNode.Kill(Downtime);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_heavy_load_moves_the_journal_to_blobs_and_a_light_one_back() => RunAsync(async (cluster, load, writes) =>
     {
         var producer = await NewProducerAsync(cluster);

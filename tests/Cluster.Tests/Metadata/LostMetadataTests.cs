@@ -36,7 +36,7 @@ public sealed class LostMetadataTests
         await cluster.ExpectEventuallyAsync("status");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_whose_deletion_is_lost_stays_deleted_and_its_name_gets_a_new_log() => TestCluster.RunAsync(Plan, async cluster =>
     {
         var a = cluster.A.Client;
@@ -75,7 +75,7 @@ public sealed class LostMetadataTests
         await s.Cluster.EventuallyAsync("the commit is read", async () => (await s.Http.ReadAsync("t-0")).Count == 1);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_repair_takes_lost_commands_from_the_memory_of_another_node() => TestCluster.RunAsync(Plan, async cluster =>
     {
         var a = cluster.A.Client;

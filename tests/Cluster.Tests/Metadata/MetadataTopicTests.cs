@@ -29,7 +29,7 @@ public sealed class MetadataTopicTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_first_append_to_a_partition_creates_its_topic_at_any_node_and_through_the_gateway() => RunAsync(async (a, hosts) =>
     {
         for (var i = 0; i < hosts.Length; i++)

@@ -57,7 +57,7 @@ public sealed class ReusedTopicNameTests
             Assert.Equal(["new"], await ConsumeAsync(cluster, "clicks"));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_http_path_follows_the_name_of_its_topic() => TestCluster.RunAsync(Plan, async cluster =>
     {
         var a = cluster.A.Client;

@@ -14,7 +14,7 @@ public sealed class AdvisedCommandTests
 
     private static readonly TimeSpan ForGood = TimeSpan.FromHours(1);
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [ExtraData(true)]
     public Task Failover_replaces_a_silent_leader_without_the_queues(bool areDown) =>
@@ -27,7 +27,7 @@ public sealed class AdvisedCommandTests
             await FollowAsync(cluster.A, "`baton failover` moves the leaderships at once", $"failover {leader}");
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Failover_replaces_a_leader_that_sends_heartbeats_and_does_not_respond() => WithLeaderAsync([], async (cluster, leader) =>
     {
         Tap.Reject(cluster.A.ControlPlane, $"POST /api/gateway/nodes/{leader}/failed", 503);
@@ -75,7 +75,7 @@ public sealed class AdvisedCommandTests
         Assert.Contains(follower.Host, run.Row(Channel), StringComparison.Ordinal);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData(Channel)]
     [InlineData("__metadata")]
     public Task Move_takes_a_channel_from_a_leader_that_does_not_open_it(string channel) => WithLeaderAsync([], async (cluster, leader) =>

@@ -115,7 +115,7 @@ public sealed partial class KafkaVocabularyTests
             Assert.Equal(["clicks-0 clicks-old", "clicks-0-g2 clicks"], channels.Order(StringComparer.Ordinal));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_next_metadata_leader_sends_the_names_that_an_older_control_plane_has_dropped() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("Orders");

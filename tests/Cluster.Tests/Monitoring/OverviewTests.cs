@@ -11,7 +11,7 @@ namespace Baton.Cluster.Tests.Monitoring;
 /// <summary>The figures of the status page's routes, and who sees them.</summary>
 public sealed class OverviewTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_page_that_is_opened_later_has_the_writes_sizes_offsets_and_configs() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("Orders", 2, "retention.ms=600000");
@@ -58,7 +58,7 @@ public sealed class OverviewTests
             (await s.Cluster.A.PageAsync<TopicsReport>($"topics?{query}")).Topics.Select(t => t.Name);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("delete", true, false)]
     [InlineData("compact", false, true)]
     [InlineData("compact,delete", true, true)]

@@ -10,7 +10,7 @@ public sealed class QueueStatusTests
 {
     private static readonly ClusterPlan Plan = new() { Nodes = 1, Gateways = 1 };
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(QueueNames.Urgent, QueueNames.Routine)]
     [InlineData(QueueNames.Routine, QueueNames.Urgent)]
     public Task A_queue_that_is_not_consumed_is_named_and_checks_do_not_fill_it(string stuck, string other) =>

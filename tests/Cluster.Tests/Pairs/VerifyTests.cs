@@ -32,7 +32,7 @@ public sealed class VerifyTests
 
     private Server GatewayOfB => _cluster.B.Gateways[0];
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Equal_logs_with_a_gap_are_equal_however_clusters_and_channels_are_named_and_chunks_are_cut() => RunAsync(async () =>
     {
         await BatonAsync("create a-ch0 -c a", "topics create orders -c b", "topics delete orders -c b --yes");
@@ -106,7 +106,7 @@ public sealed class VerifyTests
             "- - the password verifiers of user app differ");
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task Two_topics_of_one_name_differ_and_a_config_cannot_write_to_the_terminal() => RunAsync(async () =>
     {
         await BatonAsync("topics create orders -c a", "topics create orders -c b");
@@ -147,7 +147,7 @@ public sealed class VerifyTests
         await AssertDifferencesAsync("orders 0 compacted records differ at offset 18");
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task Keys_that_compaction_replaces_meanwhile_are_no_difference() => RunAsync(async () =>
     {
         await CompactAsync(onB: 6, onA: 10);
@@ -163,7 +163,7 @@ public sealed class VerifyTests
         Assert.True(compacting.IsCompletedSuccessfully);
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_cut_of_a_secondary_must_include_the_compared_records() => RunAsync(async () =>
     {
         await StartMirroringAsync();
@@ -178,7 +178,7 @@ public sealed class VerifyTests
         await AssertDifferencesAsync("orders 0 a promotion of b would set aside offsets 18 to 19");
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_tail_inside_the_gap_of_a_cluster_that_is_not_attached_is_found_without_waiting() => RunAsync(async () =>
     {
         await StartMirroringAsync();
@@ -216,7 +216,7 @@ public sealed class VerifyTests
         Assert.InRange(committed, 6, 20);
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task Records_and_topics_that_are_deleted_meanwhile_are_no_difference() => RunAsync(async () =>
     {
         await StartMirroringAsync();
@@ -270,7 +270,7 @@ public sealed class VerifyTests
         Assert.InRange(requests.Count, 2 * partitions, (2 * partitions) + (narrowed * requestsToNarrow));
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_read_that_fails_is_not_a_difference() => RunAsync(async () =>
     {
         await StartMirroringAsync();

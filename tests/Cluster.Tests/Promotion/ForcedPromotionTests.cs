@@ -99,7 +99,7 @@ public sealed class ForcedPromotionTests
         await Promoted.AssertAsync(a, third.Value.OperationId);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public Task A_channel_that_fails_is_shown_and_retried_for_longer_than_one_history_while_the_others_stay_done() =>
         TwoChannels.SecondaryAsync(async a =>
         {
@@ -135,7 +135,7 @@ public sealed class ForcedPromotionTests
             Assert.Contains(await a.TimelineRowsAsync(), e => e.Summary.Contains("for a control message", StringComparison.Ordinal));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public Task The_chosen_mode_is_stored_with_the_configuration_until_the_cluster_is_a_secondary_again() =>
         Pair.RunAsync(Pair.Plan, async pair =>
         {

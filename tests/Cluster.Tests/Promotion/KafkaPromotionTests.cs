@@ -29,7 +29,7 @@ public sealed class KafkaPromotionTests
             await pair.Cluster.ExpectAsync("verify a b --wait 60");
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public Task Under_RPO_0_writes_stop_while_the_secondary_is_gone_and_go_on_without_the_limit() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var load = await KafkaLoad.StartAsync(pair.Cluster);

@@ -22,7 +22,7 @@ public sealed class KilledPromotionTests
 {
     private const int Step = 7;
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Killed_at_any_call_the_next_attempt_ends_it_as_if_nothing_had_died() => SweepAsync(async (promotion, call) =>
     {
         bool crashed;
@@ -36,7 +36,7 @@ public sealed class KilledPromotionTests
         return crashed;
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task With_the_response_to_any_write_lost_it_ends_the_same() => SweepAsync(async (promotion, writes) =>
     {
         var (region, instance) = (promotion.Region, $"{promotion.Id}-1");
@@ -58,7 +58,7 @@ public sealed class KilledPromotionTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_run_that_sleeps_at_any_call_and_wakes_after_a_later_update_changes_nothing() => SweepAsync(async (promotion, calls) =>
     {
         var (region, id, isSleeper) = (promotion.Region, promotion.Id, new AsyncLocal<bool>());

@@ -16,7 +16,7 @@ public sealed class PrimaryOutageTests
     private static readonly TimeSpan Outage = TimeSpan.FromSeconds(20);
     private static readonly ClusterPlan TwoNodes = Pair.Plan with { Nodes = 2 };
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData(false)]
     [InlineData(true)]
     public Task A_replaced_primary_that_hears_nothing_leaves_the_clients_to_its_successor(bool isPaused) => RunAsync(TwoNodes, async pair =>
@@ -74,7 +74,7 @@ public sealed class PrimaryOutageTests
         await AssertWaitsAsync(cluster);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData("off", "confirm-primary")]
     [ExtraData("0", "promote --take-back")]
     [InlineData("0", "detach b --gone")]
@@ -130,7 +130,7 @@ public sealed class PrimaryOutageTests
         await AssertWaitsAsync(pair.Cluster);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_that_only_fetches_ends_the_wait() => RunAsync(Pair.Plan, async pair =>
     {
         await RestartAloneAsync(pair.Cluster);
@@ -158,7 +158,7 @@ public sealed class PrimaryOutageTests
         await UntilWritesAsync(pair.Cluster);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_rolling_restart_without_the_secondary_stops_no_writes() => RunAsync(TwoNodes, async pair =>
     {
         pair.Cluster.B.Lose(TimeSpan.FromHours(1), isSilent: true);

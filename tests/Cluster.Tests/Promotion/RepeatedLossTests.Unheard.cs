@@ -22,7 +22,7 @@ public sealed partial class RepeatedLossTests
         await FailBackAsync(primary: a, former: b);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Clusters_that_are_never_up_together_are_promoted_in_turn() => RunAsync(async pair =>
     {
         var (cluster, a, b) = (pair.Cluster, pair.Primary, pair.Secondary);
@@ -41,7 +41,7 @@ public sealed partial class RepeatedLossTests
         await FailBackAsync(primary: a, former: b);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [ExtraData(true)]
     public Task The_epoch_that_a_take_back_prints_lets_the_other_cluster_outrank_it(bool isSecondary) => RunAsync(async pair =>
@@ -67,7 +67,7 @@ public sealed partial class RepeatedLossTests
         await FailBackAsync(primary: a, former: b);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_that_was_only_down_is_attached_again_after_a_take_back() => RunAsync(async pair =>
     {
         var (cluster, a, b) = (pair.Cluster, pair.Primary, pair.Secondary);

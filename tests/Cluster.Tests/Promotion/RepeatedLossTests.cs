@@ -132,7 +132,7 @@ public sealed partial class RepeatedLossTests
         await AttachAsync(primary: b, former: a);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_take_back_skips_the_offsets_of_a_successor_that_was_once_detached() => RunAsync(async pair =>
     {
         var (cluster, a, b) = (pair.Cluster, pair.Primary, pair.Secondary);
@@ -153,7 +153,7 @@ public sealed partial class RepeatedLossTests
         await FailBackAsync(primary: a, former: b);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_former_primary_whose_token_is_rejected_is_told_of_the_promotion_before_it_accepts_a_write() => RunAsync(async pair =>
     {
         var (cluster, a, b) = (pair.Cluster, pair.Primary, pair.Secondary);

@@ -22,7 +22,7 @@ public sealed class SupplementScaleTests
     // Paced appends would outlast a round, which then ends before its batch does.
     private static readonly ClusterPlan Plan = TwoChannels.Plan with { Settings = ["Wal:WritesPerSecond=1000"] };
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Killed_between_two_batches_the_next_attempt_goes_on_and_sends_nothing_twice() => TwoChannels.SecondaryAsync(Plan, async a =>
     {
         const int Count = SupplementBroadcasts.MaxBroadcasts + 20;

@@ -42,7 +42,7 @@ public sealed class SupplementTests
             Assert.True(await a.BroadcastRowAsync(12) is { State: BroadcastState.Tombstone, PendingVChannels: [] });
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_channel_whose_append_fails_is_retried_and_shown_gets_nothing_later_first_and_holds_no_other_up() =>
         TwoChannels.SecondaryAsync(async a =>
         {
@@ -100,7 +100,7 @@ public sealed class SupplementTests
             Assert.Equal("a", Assert.Single((await a.ConfigurationAsync()).Clusters!)!.ClusterId);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Switched_off_by_setting_the_report_lists_what_stays_incomplete() =>
         TwoChannels.SecondaryAsync(TwoChannels.Plan with { Settings = ["ForceUpdate:Supplement=false"] }, async a =>
         {
@@ -112,7 +112,7 @@ public sealed class SupplementTests
             Assert.Equal((BroadcastState.Replicated, ""), ((await a.BroadcastRowAsync(10))!.State, await a.AppendedAsync(10)));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Records_for_channels_that_only_the_old_primary_had_added_hold_no_promotion_up() => TwoChannels.SecondaryAsync(async a =>
     {
         var grown = TwoChannels.WithChannels(TwoChannels.FromB, "ch1", "ch2", "ch3");

@@ -11,7 +11,7 @@ public sealed class SuspendedProtectionTests
 {
     private const string Channel = "orders-0", Configuration = "api/replicate-configuration", Fetch = "POST /mirror/fetch";
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData(0, "RPO 0")]
     [InlineData(5000, "the lag limit of 5000 ms")]
     public Task A_failback_restores_the_limit(int maxLagMs, string words) => RunAsync(maxLagMs, async pair =>
@@ -49,7 +49,7 @@ public sealed class SuspendedProtectionTests
         await AssertSettledAsync(pair, 0);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Rpo_off_during_the_copy_drops_the_limit_on_both_clusters() => RunAsync(0, async pair =>
     {
         var stall = await AttachStalledAsync(pair);
@@ -60,7 +60,7 @@ public sealed class SuspendedProtectionTests
         await AssertSettledAsync(pair, null);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("promote --yes", "rpo off")]
     [InlineData("promote --rpo-was-off --keep-all --yes")]
     public Task A_dropped_limit_stays_off(params string[] commands) => RunAsync(0, async pair =>
@@ -72,7 +72,7 @@ public sealed class SuspendedProtectionTests
         await AssertSettledAsync(pair, null);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_unreachable_witness_delays_only_itself_and_keeps_its_secret_token() => RunAsync(0, async pair =>
     {
         var cluster = pair.Cluster;

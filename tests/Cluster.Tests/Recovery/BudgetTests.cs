@@ -6,7 +6,7 @@ namespace Baton.Cluster.Tests.Recovery;
 /// <summary>Sessions that take more than they may, or get no response.</summary>
 public sealed class BudgetTests
 {
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("MaxDurationMs", "duration_exceeded")]
     [InlineData("MaxStallMs", "progress_stalled")]
     public Task A_time_limit_ends_a_transfer_whose_request_is_still_in_flight(string setting, string violation) =>
@@ -36,7 +36,7 @@ public sealed class BudgetTests
         });
 
     // A finished transfer breaks no bound, so each response is the one from before the last record.
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("MaxEntries=20", "entries_exceeded")]
     [ExtraData("MaxBytes=200", "bytes_exceeded")]
     public Task A_limit_on_what_is_transferred_counts_what_the_replica_reports(string setting, string violation) =>
@@ -52,7 +52,7 @@ public sealed class BudgetTests
             }
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("handshake", "handshake_failed")]
     [ExtraData("position", "completion_rejected")]
     public Task A_step_without_a_response_is_given_up_after_sixty_attempts_and_asks_for_no_rebuild(string step, string ending) =>

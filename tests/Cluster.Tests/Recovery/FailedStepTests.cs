@@ -37,7 +37,7 @@ public sealed class FailedStepTests
         static Task UnavailableAsync(HttpContext http) => ResponseFaults.RejectAsync(http, ApiErrorCode.Unavailable);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_rejected_step_ends_the_session_and_a_rejected_release_leaves_the_replica_in_sync() => SessionScene.RunAsync(async scene =>
     {
         await scene.WriteAsync(63);
@@ -78,7 +78,7 @@ public sealed class FailedStepTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_replica_that_has_forgotten_its_session_is_connected_again() =>
         SessionScene.RunAsync(["Follow:SessionIdleMs=1000"], async scene =>
         {

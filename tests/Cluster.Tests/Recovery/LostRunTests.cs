@@ -96,7 +96,7 @@ public sealed class LostRunTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_replica_is_released_even_if_the_last_write_of_its_session_ends_long_after_the_slice() =>
         SessionScene.RunAsync(async scene =>
         {
@@ -122,7 +122,7 @@ public sealed class LostRunTests
             await scene.AssertSettledAsync();
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_session_that_nobody_runs_is_run_by_the_next_sweep_although_every_replica_counts_as_in_sync() =>
         SessionScene.RunAsync(async scene =>
         {

@@ -9,7 +9,7 @@ namespace Baton.Cluster.Tests.Recovery;
 /// <summary>What a session does for a replica, by what the replica has and what it reports.</summary>
 public sealed class OutcomeTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_replica_that_has_all_from_before_its_session_needs_no_pin_and_no_transfer() => SessionScene.RunAsync(async scene =>
     {
         string[] expected = ["session_created kind=bootstrap", "connected", "handshake outcome=zero_gap", "completed zero_gap"];
@@ -36,7 +36,7 @@ public sealed class OutcomeTests
         });
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_replica_that_lacks_records_fetches_them_under_one_pin() => SessionScene.RunAsync(async scene =>
     {
         await scene.ReplicateAsync(70);
@@ -58,7 +58,7 @@ public sealed class OutcomeTests
         await scene.AssertSettledAsync();
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_diverged_tail_is_found_by_bisection_and_only_what_the_log_has_behind_it_is_fetched() =>
         SessionScene.RunAsync(async scene =>
         {
@@ -78,7 +78,7 @@ public sealed class OutcomeTests
             await scene.AssertSettledAsync();
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_pin_that_is_refused_ends_the_session_and_nothing_is_fetched() => SessionScene.RunAsync(async scene =>
     {
         await scene.ReplicateAsync(70);
@@ -122,7 +122,7 @@ public sealed class OutcomeTests
         await scene.AssertHasLogAsync();
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_replica_is_out_of_sync_in_the_cluster_state_before_a_rebuild_drops_its_records() => SessionScene.RunAsync(async scene =>
     {
         await scene.ReplicateAsync(100);

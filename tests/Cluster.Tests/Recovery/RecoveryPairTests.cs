@@ -81,7 +81,7 @@ public sealed class RecoveryPairTests
                 cluster.EventuallyAsync($"{count} replicas are in sync", async () => await InSyncAsync(cluster, channels) == count);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_node_without_the_bulk_route_gets_each_step_on_its_own_route_and_no_transfer_waits_for_another() =>
         TestCluster.RunAsync(SessionScene.Plan, async cluster =>
         {

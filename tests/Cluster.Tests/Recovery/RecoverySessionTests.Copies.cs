@@ -35,7 +35,7 @@ public sealed partial class RecoverySessionTests
     });
 
     // An empty channel, and one of a single batch that a snapshot covers.
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(0)]
     [ExtraData(1_000)]
     public Task An_ordered_session_of_any_kind_ends_in_sync_if_the_replica_lacks_nothing(int records) => RunAsync(async channel =>
@@ -55,7 +55,7 @@ public sealed partial class RecoverySessionTests
         await channel.UntilFollowedAsync(last);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_replica_of_a_channel_that_has_moved_away_is_deleted() => TestCluster.RunAsync(Plan, async cluster =>
     {
         var channel = await ReplicatedChannel.CreateAsync(cluster, "a-moving", copies: 2);

@@ -28,7 +28,7 @@ public sealed partial class RecoverySessionTests
             Assert.Matches(ending, $"{ended?.Event}: {ended?.Detail}");
         });
 
-    [Theory, Tier(Tier.Gate)]
+    [Theory, Tier(Tier.Nightly)]
     [MemberData(nameof(Seeds))]
     public Task A_session_whose_control_plane_and_nodes_are_killed_at_any_moment_ends_with_whole_replicas(int seed) =>
         TestCluster.RunAsync(Plan with { Seed = seed }, async cluster =>

@@ -92,7 +92,7 @@ public sealed class TrimmedLogTests
             await scene.AssertSettledAsync();
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Without_a_usable_snapshot_a_replica_is_rebuilt_from_all_that_is_retained() =>
         SessionScene.RunAsync(Trimming, async scene =>
         {

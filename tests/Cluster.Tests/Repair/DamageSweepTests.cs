@@ -16,7 +16,7 @@ public sealed class DamageSweepTests(ITestOutputHelper output)
     private static readonly bool[] WipedAndKept = [true, false];
 
     [Theory]
-    [InlineData(false, Harm.Delete)]
+    [ExtraData(false, Harm.Delete)]
     [ExtraData(false, Harm.CutEnd)]
     [ExtraData(false, Harm.Zero)]
     [ExtraData(true, Harm.Delete)]
@@ -31,7 +31,7 @@ public sealed class DamageSweepTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData(Mirroring.RpoZero, false, Harm.Delete)]
+    [ExtraData(Mirroring.RpoZero, false, Harm.Delete)]
     [ExtraData(Mirroring.Asynchronous, false, Harm.Zero)]
     [InlineData(Mirroring.RpoZero, true, Harm.CutEnd)]
     [ExtraData(Mirroring.Asynchronous, false, Harm.Delete)]

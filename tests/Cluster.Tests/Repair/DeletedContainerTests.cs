@@ -20,10 +20,10 @@ public sealed class DeletedContainerTests
     private static readonly ClusterPlan Plan = new() { Nodes = 2, Gateways = 1 };
 
     [Theory]
-    [InlineData(Segments, false, false)]
+    [ExtraData(Segments, false, false)]
     [InlineData(Segments, false, true)]
-    [InlineData(Segments, true, false)]
-    [InlineData(Segments, true, true)]
+    [ExtraData(Segments, true, false)]
+    [ExtraData(Segments, true, true)]
     [InlineData(Snapshots, false, true)]
     [InlineData(Snapshots, true, false)]
     public Task A_deleted_container_is_neither_used_nor_repaired_and_its_undelete_loses_nothing(
@@ -64,7 +64,7 @@ public sealed class DeletedContainerTests
         await cluster.ExpectAsync("repair --dry-run", 0, "No channel needs a repair.");
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task No_blob_of_a_deleted_container_counts_as_missing(bool isCreatedAgain) => TestCluster.RunAsync(Plan, async cluster =>

@@ -127,7 +127,7 @@ public sealed class LostJournalTests
             Assert.True(hasTransactions || await a.TextsAsync(await a.ChannelOfAsync("late")) == "first second");
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_history_from_before_a_repair_is_deleted_when_it_leaves_the_window() =>
         TestCluster.RunAsync(Plan with { Settings = ["Wal:RetainRemovedMs=60000"] }, async cluster =>
         {

@@ -13,7 +13,7 @@ public sealed class LostRowTests
 {
     private const string Directory = "__journals/directory";
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData(Directory, true)]
     [ExtraData(Directory, false)]
     [InlineData("orders-0/manifest", true)]
@@ -62,7 +62,7 @@ public sealed class LostRowTests
         });
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task The_directory_and_all_manifests_are_rebuilt_together()
     {
         var scene = await CrashAsync(hasTableJournal: true);
@@ -92,7 +92,7 @@ public sealed class LostRowTests
         });
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_lost_directory_is_not_rebuilt_from_a_damaged_journal()
     {
         var scene = await CrashAsync(hasTableJournal: false);

@@ -34,7 +34,7 @@ public sealed class PairRepairTests
             Assert.Equal(before, Definitions.Of(pair.Cluster.A).Select(line => line.Replace(Hold, "", StringComparison.Ordinal)));
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData(true)]
     [InlineData(false)]
     public Task A_repair_refuses_until_the_secondary_is_back(bool hasRpoZero) => RunAsync(hasRpoZero, async pair =>
@@ -184,7 +184,7 @@ public sealed class PairRepairTests
         await AssertWholeAsync(pair);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_deleted_topic_is_repaired_once_it_is_restored() => RunAsync(hasRpoZero: false, async pair =>
     {
         await pair.Primary.AppendAsync("late-0", "unflushed");

@@ -50,7 +50,7 @@ public sealed class DeletedTopicRestoreTests
         Assert.Equal("0:a 1:b 2:c 3:new 4:new", await orders.ReadAsync("orders"));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("--replace --yes", "orders")]
     [InlineData("--as Old", "Old")]
     [InlineData("--as Old --replace --yes", "Old")]
@@ -78,7 +78,7 @@ public sealed class DeletedTopicRestoreTests
         Assert.StartsWith("0:x ", await orders.ReadAsync("old"), StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_dry_run_counts_the_messages_that_would_leave_and_changes_nothing() => RunAsync(async cluster =>
     {
         var orders = await RecreateAsync(cluster);
@@ -126,7 +126,7 @@ public sealed class DeletedTopicRestoreTests
         Assert.Equal(Used, (await sent).Offset);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task No_offset_is_acknowledged_twice_under_a_running_producer() =>
         TestCluster.RunAsync(new() { Nodes = 3, Gateways = 1 }, async cluster =>
         {
@@ -145,7 +145,7 @@ public sealed class DeletedTopicRestoreTests
             Assert.Equal(offsets.Distinct().Order(), offsets);
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(true, "3:paid ")]
     [InlineData(false, "")]
     public Task A_transaction_that_is_open_across_the_skip_ends_as_its_producer_decides(bool commits, string paid) =>

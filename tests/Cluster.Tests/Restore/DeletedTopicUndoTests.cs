@@ -35,7 +35,7 @@ public sealed class DeletedTopicUndoTests
         await orders.AssertRestoredAsync(target, usedOffsets: 3, withGroups: true);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_undo_leaves_another_topic_of_that_name_alone() => RunAsync(async cluster =>
     {
         var orders = await Orders.CreateAsync(cluster);
@@ -49,7 +49,7 @@ public sealed class DeletedTopicUndoTests
         Assert.Equal(["old", "other"], await orders.TopicsAsync());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_record_survives_a_failover_before_the_skip() =>
         TestCluster.RunAsync(new() { Nodes = 2, Gateways = 1 }, async cluster =>
         {
@@ -68,7 +68,7 @@ public sealed class DeletedTopicUndoTests
             Assert.Equal("0:x", await orders.ReadAsync("orders"));
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData(false, false, "orders")]
     [ExtraData(true, false, "taken")]
     [ExtraData(true, true, "orders")]

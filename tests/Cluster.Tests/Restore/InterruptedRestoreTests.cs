@@ -14,7 +14,7 @@ public sealed class InterruptedRestoreTests
     private static readonly string[] Steps =
         ["restores/begin", "restore/plan", "restore/copy", "restores/copied", "restore/skip", "restores/watch"];
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [ExtraData(true)]
     public Task A_restore_survives_a_kill_after_any_step(bool killsControlPlane) =>

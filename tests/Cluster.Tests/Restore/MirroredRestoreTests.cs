@@ -31,7 +31,7 @@ public sealed class MirroredRestoreTests
             await orders.AssertRestoredAsync("orders");
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData("copy", "before", true)]
     [InlineData("skip", "before", false)]
     [InlineData("copied", "orders", true)]
@@ -60,7 +60,7 @@ public sealed class MirroredRestoreTests
             await cluster.Operator.InsistAsync("verify b a");
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("rpo 0", 6)]
     [InlineData("rpo 5s", 6)]
     [InlineData("rpo 0", KafkaNames.MaxLength)]

@@ -43,7 +43,7 @@ public sealed class RemnantErasureTests
             await pair.Secondary.UntilTimelineSaysAsync("Erased topic orders (id ");
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task It_erases_a_replaced_topic_and_leaves_its_replacement() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var orders = await Orders.CreateAndSpoilAsync(pair.Cluster);
@@ -73,7 +73,7 @@ public sealed class RemnantErasureTests
         Assert.Equal(["orders"], await orders.TopicsAsync());
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public Task The_copy_of_a_failed_restore_is_erased_too(bool byDeadline) => RunAsync(async cluster =>
@@ -88,7 +88,7 @@ public sealed class RemnantErasureTests
         await AssertStoredAsync(cluster, "before-0", false);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task It_leaves_a_replaced_topic_to_the_restore_that_must_skip_its_offsets() => RunAsync(async cluster =>
     {
         var orders = await Orders.CreateAndSpoilAsync(cluster);
@@ -101,7 +101,7 @@ public sealed class RemnantErasureTests
         await orders.AssertRestoredAsync("orders");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task It_finds_the_logs_that_an_earlier_attempt_has_left_although_no_topic_names_them() => RunAsync(async cluster =>
     {
         await Orders.CreateAsync(cluster);
@@ -170,7 +170,7 @@ public sealed class RemnantErasureTests
         await cluster.ExpectAsync("topics restore orders", hasReplacedValue ? 1 : 0);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_deadline_erases_the_copy_that_a_change_of_the_primary_has_left() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var orders = await Orders.CreateAsync(pair.Cluster, Table);

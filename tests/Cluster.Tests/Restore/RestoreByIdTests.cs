@@ -12,7 +12,7 @@ namespace Baton.Cluster.Tests.Restore;
 /// <summary>Operators list, follow, cancel and undo the restore of a <see cref="Counter"/>.</summary>
 public sealed class RestoreByIdTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_undo_returns_topics_and_groups_happens_once_and_can_be_undone() => RunAsync(async (cluster, app, restore) =>
     {
         var undo = Counter.CommandsIn(await cluster.ExpectAsync(restore))[^1];
@@ -37,7 +37,7 @@ public sealed class RestoreByIdTests
         await app.AssertExactAsync(7);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Restores_of_the_same_topics_are_undone_in_reverse_order() => RunAsync(async (cluster, app, restore) =>
     {
         await cluster.ExpectAsync(restore.Replace("--group app ", "", StringComparison.Ordinal));
@@ -52,7 +52,7 @@ public sealed class RestoreByIdTests
         await app.AssertExactAsync(4);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_undo_of_copies_deletes_them() => RunAsync(async (cluster, app, _) =>
     {
         await cluster.ExpectAsync($"topics restore log out --at {await app.MarkAsync()} --as old-*");
@@ -87,7 +87,7 @@ public sealed class RestoreByIdTests
         await app.AssertExactAsync(4);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_restore_that_is_cancelled_before_it_has_a_record_never_begins() => RunAsync(async (cluster, app, restore) =>
     {
         var begins = Tap.Reject(cluster.A.Nodes[0], "POST /restores/begin", 503);
@@ -102,7 +102,7 @@ public sealed class RestoreByIdTests
         await app.AssertExactAsync(2);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_restore_that_has_swapped_is_not_cancelled() => RunAsync(async (cluster, app, restore) =>
     {
         var (running, skips) = await RestoreCommandTests.HoldAsync(cluster, restore, "skip");
@@ -117,7 +117,7 @@ public sealed class RestoreByIdTests
         await app.AssertExactAsync(2);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("--undo restore-0 --yes", 1, "There is no restore restore-0")]
     [InlineData("--cancel restore-0", 1, "There is no restore restore-0")]
     [InlineData("--follow restore-0", 1, "There is no restore restore-0")]
@@ -153,7 +153,7 @@ public sealed class RestoreByIdTests
         await pair.Cluster.ExpectAsync($"topics restore --cancel {id} -c b", 1, $"--cancel {id} -c a");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_promotion_names_a_restore_whose_result_it_lacks() => InPairAsync(async pair =>
     {
         var (_, at) = await Counter.CreateAsync(pair.Cluster);

@@ -127,7 +127,7 @@ public sealed class RestoreCommandTests
         await cluster.ExpectAsync($"topics restore orders --at {at} --as x");
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false)]
     [InlineData(true)]
     public Task Clients_wait_during_a_replacement_and_then_continue(bool isModern) => RunAsync(async cluster =>

@@ -49,7 +49,7 @@ public sealed class RestoreRaceTests
         Assert.Equal(RestoreState.Cancelled, await undo.EndAsync());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_that_takes_the_name_just_before_the_swap_is_not_deleted() => RunAsync(async undo =>
     {
         var release = undo.HoldLock();
@@ -63,7 +63,7 @@ public sealed class RestoreRaceTests
         Assert.Equal(created.LastLsn, undo.TopicId);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_member_that_joins_again_just_before_the_swap_is_removed_again() => TestCluster.RunAsync(
         KafkaScenario.Smallest,
         async cluster =>
@@ -103,7 +103,7 @@ public sealed class RestoreRaceTests
         Assert.Equal(RestoreState.Done, await undo.EndAsync());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Only_the_primary_holds_a_restore_back_for_a_member() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var undo = await Undo.AfterRestoreAsync(pair.Cluster);

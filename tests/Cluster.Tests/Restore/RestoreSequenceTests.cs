@@ -24,7 +24,7 @@ public sealed class RestoreSequenceTests
         "log out", "log", "in", "out --group app", "in log",
     ];
 
-    public static TheoryData<int> Numbers { get; } = [.. Enumerable.Range(0, Sampled.Count(2, all: Sequences))];
+    public static TheoryData<int> Numbers { get; } = [.. Enumerable.Range(0, Sampled.Count(1, all: Sequences))];
 
     [Theory]
     [MemberData(nameof(Numbers))]

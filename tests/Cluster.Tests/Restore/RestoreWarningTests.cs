@@ -29,7 +29,7 @@ public sealed class RestoreWarningTests
         await app.AssertExactAsync(2);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_second_restore_that_completes_the_first_gets_no_warning_of_its_topic() => RunAsync(async cluster =>
     {
         var (app, at) = await Counter.CreateAsync(cluster);
@@ -56,7 +56,7 @@ public sealed class RestoreWarningTests
         Assert.Equal(new CounterState(Consumed: "", Counted: 0, Output: "0 1"), await app.StateAsync());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task One_topic_of_a_restore_returns_by_its_id_only_with_a_warning() => RunAsync(async cluster =>
     {
         var (app, at) = await Counter.CreateAsync(cluster);
@@ -65,7 +65,7 @@ public sealed class RestoreWarningTests
         await cluster.ExpectAsync("topics restore log --replace --yes", 0, $"--undo {(await app.RestoresAsync())[0].Id}");
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false, "no longer finds up to 1 messages of its input in")]
     [InlineData(true, "does not return in topic in, because it was deleted and created again")]
     public Task Input_that_a_rewound_group_no_longer_finds_is_named(bool isRecreated, string warning) => RunAsync(async cluster =>
@@ -83,7 +83,7 @@ public sealed class RestoreWarningTests
         await cluster.ExpectAsync($"topics restore log out --group app --at {at} --replace --dry-run", 0, warning);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_deadline_that_returns_is_named_although_the_present_topic_has_none() => RunAsync(async cluster =>
     {
         var orders = await Orders.CreateAsync(cluster, Table);
@@ -101,7 +101,7 @@ public sealed class RestoreWarningTests
         await cluster.ExpectAsync("topics restore orders --replace --yes", 0, "which erases the replaced topic");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_shorter_retention_that_returns_is_named() => RunAsync(async cluster =>
     {
         var orders = await Orders.CreateAsync(cluster, "retention.ms=3600000");
@@ -123,7 +123,7 @@ public sealed class RestoreWarningTests
         await cluster.ExpectAsync(undo, 0, "subscribes by a pattern");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_group_that_returns_only_in_its_input_is_not_said_to_have_had_no_offsets() => RunAsync(async cluster =>
     {
         var (_, at) = await Counter.CreateAsync(cluster);

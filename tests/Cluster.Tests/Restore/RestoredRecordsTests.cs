@@ -102,7 +102,7 @@ public sealed class RestoredRecordsTests
         Assert.InRange(calls.Where(call => call.Method == "GET" && call.Has("/wal/__journals")).Sum(call => call.Bytes), 1, 110_000_000);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task What_was_deleted_by_then_is_not_copied_even_from_the_same_batch() => RunAsync([], async cluster =>
     {
         var orders = await Orders.CreateAsync(cluster);
@@ -116,7 +116,7 @@ public sealed class RestoredRecordsTests
         await cluster.ExpectAsync("topics erase before --yes");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Both_survivors_of_a_promotion_restore_the_same_records_without_the_lost_ones() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var (cluster, orders) = (pair.Cluster, await Orders.CreateAsync(pair.Cluster));

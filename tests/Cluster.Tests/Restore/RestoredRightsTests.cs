@@ -43,7 +43,7 @@ public sealed class RestoredRightsTests
             Every.Item(await ReadOverHttpAsync(orders.Primary, "team", copy), status => Assert.Equal(200, status));
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(true)]
     [ExtraData(false)]
     public Task A_gateway_that_has_not_heard_of_the_new_acls_does_not_serve_the_copy(bool hasTime) => KafkaScenario.RunAsync(async s =>
@@ -72,7 +72,7 @@ public sealed class RestoredRightsTests
         Every.Item(await ReadOverHttpAsync(pair.Secondary, "analyst", "before"), status => Assert.Equal(403, status));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_restores_under_a_local_name_only_once_that_is_denied() => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         await cluster.Pair.AttachAsync("--exclude local");
@@ -89,7 +89,7 @@ public sealed class RestoredRightsTests
         Every.Item(await ReadOverHttpAsync(cluster.B.Client, "analyst", "local"), status => Assert.Equal(403, status));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Nobody_reads_the_temporary_copy_on_either_cluster() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         const string Copy = RestoreRun.StagingPrefix + "orders";

@@ -55,7 +55,7 @@ public sealed class WholeRestoreTests
         Assert.Equal("1:quick", await orders.ReadAsync("copy"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Copies_under_other_names_agree_with_each_other() => RunAsync(async (cluster, orders, at) =>
     {
         await cluster.ExpectAsync($"topics restore {All} --at {at} --as before", 1, "'before-*'");
@@ -66,7 +66,7 @@ public sealed class WholeRestoreTests
         await AssertRestoredAsync(orders, "-before");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_group_that_reads_another_topic_too_is_named_with_the_option_that_returns_it() => RunAsync(async (cluster, orders, _) =>
     {
         await new GroupMember(orders.NewClient(), "billing", "pay").CommitAsync(0, 0);
@@ -124,7 +124,7 @@ public sealed class WholeRestoreTests
         await AssertRestoredAsync(orders);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_topic_keeps_the_partitions_that_it_got_during_the_copy() => RunAsync(async (cluster, orders, at) =>
     {
         var (restore, copying) = await RestoreCommandTests.HoldAsync(cluster, $"topics restore pay --at {at} --replace --yes", "copy");
@@ -136,7 +136,7 @@ public sealed class WholeRestoreTests
         Assert.Equal(3, cluster.A.Nodes[0].Service<MetadataCopy>().State.Topics["pay"].PartitionCount);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_transaction_that_is_open_at_the_swap_is_aborted() => RunAsync(async (cluster, orders, at) =>
     {
         var open = await BeginAsync(orders, "late", "pay");
@@ -147,7 +147,7 @@ public sealed class WholeRestoreTests
         await AssertRestoredAsync(orders);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("pay")]
     [InlineData(All)]
     public Task A_transaction_cannot_commit_between_the_swap_and_the_opening(string topics) => RunAsync(async (cluster, orders, at) =>

@@ -19,7 +19,7 @@ public sealed class QuotaTests
         Assert.Null(new QuotaTable(quotas[..4]).Find(Quota.Produce, "bob", "other"));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("ann", null, 1)]
     [InlineData("", "=a/b", 3_000_000_000)]
     [InlineData(null, "", long.MaxValue)]

@@ -135,7 +135,7 @@ public sealed class UserCommandTests
         Assert.InRange(MetadataCodec.Encode(command).Length, 750_000, 1_024 * 1_024);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false)]
     [InlineData(true)]
     public void A_snapshot_keeps_users_ACLs_and_their_LSN(bool isMirrored)

@@ -11,7 +11,7 @@ public sealed class ClusterInvariants
     public void No_channel_is_led_by_a_node_that_has_failed_or_was_removed() => ClusterStories.Always((_, _, _, after) =>
         after.Channels.Values.All(c => c.Leader is null || after.Nodes[c.Leader].IsLive));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void No_channel_is_given_to_a_node_that_is_being_drained_while_another_could_have_it() => ClusterStories.Always((before, step, _, after) =>
         after.Channels.All(c => c.Value.Leader is not { } leader
             || leader == before.Channels[c.Key].Leader

@@ -46,7 +46,7 @@ public sealed class LeaderBalanceProperties
         return Shape(Loads(Plan(state, LeaderPolicy.Spread).State)) == best;
     }).AssertHolds(500);
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void No_other_plan_for_what_a_node_says_it_cannot_lead_is_more_even() => Prop.ForAll(Declining.ToArbitrary(), d =>
     {
         var moving = d.Leaderships.Select(l => l.Channel).ToHashSet(StringComparer.Ordinal);

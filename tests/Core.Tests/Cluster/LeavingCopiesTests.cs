@@ -188,7 +188,7 @@ public sealed class LeavingCopiesTests
         Assert.Equal(["ch0"], LeavingCopies.NeededOn(With(drained, "n2", ReplicaProgress.CatchingUp), "n2", new HashSet<string>(StringComparer.Ordinal) { "ch0" }), StringComparer.Ordinal);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Whatever_happens_a_copy_in_sync_on_a_live_node_goes_only_where_as_many_are_left_as_asked_for() => ClusterStories.Always((before, step, _, after) =>
     {
         var what = step.What.Split(' ');

@@ -58,7 +58,7 @@ public sealed class RebalancePlannerTests
         return RebalancePlanner.Replicas(s).Count <= Excess(copies) && RebalancePlanner.Plan(s, LeaderPolicy.Spread).Replicas.Count <= Excess(copies);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Where_nothing_stands_in_the_way_no_fewer_moves_would_do_and_all_is_even() => Prop.ForAll(Free.ToArbitrary(), s =>
     {
         var (copies, leads) = (RebalancePlanner.Copies(s), RebalancePlanner.Leads(s));
@@ -72,7 +72,7 @@ public sealed class RebalancePlannerTests
             : Even(copiesAfter) && plan.Replicas.Count is var count && (count == Least(copies) || (count > RebalancePlanner.Replicas(s).Count && count <= Excess(copies)));
     }).AssertHolds(300);
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void No_direct_move_of_a_leadership_is_left_that_would_make_it_more_even() => Check(s =>
     {
         var after = RebalancePlanner.Plan(s, LeaderPolicy.Spread).After;
@@ -84,7 +84,7 @@ public sealed class RebalancePlannerTests
     public void Leaderships_go_only_to_where_a_copy_in_sync_stays_or_of_a_single_copy_to_any_candidate() => CheckEach((s, policy) => RebalancePlanner.Leaders(s, policy).All(m =>
         s.Channels[m.Channel].Leader == m.From && m.From != m.To && IsMovable(s, s.Channels[m.Channel]) && Options(s, s.Channels[m.Channel]).Contains(m.To)));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Channels_that_the_coordinator_could_lead_it_leads_and_the_metadata_stays() => Check(s =>
     {
         var after = RebalancePlanner.Plan(s).After;

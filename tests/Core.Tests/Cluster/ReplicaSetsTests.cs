@@ -197,7 +197,7 @@ public sealed class ReplicaSetsTests
         return true;
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void After_a_repair_every_channel_has_as_many_copies_on_candidates_as_asked_for_or_as_there_are() => ClusterStories.Always((_, _, at, after) =>
     {
         var repaired = ReplicaSets.Repair(after, ClusterStories.Beats(after, "ch2", FollowState.Following, at), Timeout, at);

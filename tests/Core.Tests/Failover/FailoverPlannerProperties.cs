@@ -107,7 +107,7 @@ public sealed class FailoverPlannerProperties
                 && c.Value.Term == (before.Leader is null || before.Leader == f.Failed ? before.Term + 1 : before.Term));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_series_of_failures_and_joins_never_has_one_term_of_a_channel_on_two_nodes()
     {
         var step = from node in Gen.Elements(NodeIds)

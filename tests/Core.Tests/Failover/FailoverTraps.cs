@@ -17,7 +17,7 @@ public sealed class FailoverTraps
         ("ch1", States.Led("n2", 2)),
         ("ch2", States.Led("n1", 1))));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Whatever_happened_before_a_node_whose_heartbeats_stop_is_moved_away_from() => Prop.ForAll(ClusterStories.Steps.ListOf().ToArbitrary(), steps =>
         ClusterStories.Tell(steps).All(t => t.After.Nodes.Where(n => n.Value.IsLive).All(n =>
             FailoverPlanner.Plan(t.After, new FailureEvidence(n.Key, FailureEvidenceKind.HeartbeatLost, n.Value.Incarnation), Cooldown, t.At) is var plan

@@ -55,7 +55,7 @@ public sealed class AppendFramesTests
         Assert.Equal(Text(request), Text(AppendFrames.Decode(body, MaxMessages)));
     }).AssertHolds();
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Every_body_cut_short_is_refused() => Prop.ForAll(Requests(), request =>
     {
         var body = AppendFrames.Encode(request);

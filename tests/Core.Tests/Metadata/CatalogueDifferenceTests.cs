@@ -11,7 +11,7 @@ public sealed class CatalogueDifferenceTests
     private const int Nodes = 9;
 
     /// <summary>Any state of nodes, channels, leaders and copies, after any catalogue that an earlier such state has left: one look makes it so, and the next finds nothing.</summary>
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void What_the_clusters_state_says_is_accepted_whole_and_then_there_is_no_difference() => Prop.ForAll(
         Arb.From(Gen.Choose(0, int.MaxValue)),
         seed =>

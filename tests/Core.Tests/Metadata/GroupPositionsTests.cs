@@ -5,7 +5,7 @@ namespace Baton.Core.Tests.Metadata;
 
 public sealed class GroupPositionsTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Partitions_are_not_added_if_one_append_cannot_give_their_groups_offsets()
     {
         var groups = Enumerable.Range(0, 200)

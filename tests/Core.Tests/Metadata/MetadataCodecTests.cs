@@ -222,7 +222,7 @@ public sealed class MetadataCodecTests
     [InlineData("""{"v":1,"type":"UpdateNodeStatus","nodeId":"n1","status":"asleep"}""")]
     public void What_is_no_command_is_damaged(string bytes) => Assert.Throws<InvalidDataException>(() => MetadataCodec.Decode(Encoding.UTF8.GetBytes(bytes)));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Every_prefix_of_every_command_is_damaged()
     {
         foreach (var bytes in Golden.Select(g => Encoding.UTF8.GetBytes(g.Data.Item1)))

@@ -182,7 +182,7 @@ public sealed class MetadataProperties
                 && after.With(two).Topics["once"] == after.Topics["once"];
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void The_drawn_commands_are_accepted_often_enough_to_say_anything()
     {
         var accepted = Series.Sample(800, SeededProperties.Seed(), 50)

@@ -56,7 +56,7 @@ public sealed class PartitionChannelsTests
         Every.Item(names.Where(n => n.Generation == 1), n => Assert.True(PartitionChannels.TryParse(PartitionChannels.NameOf(n.Topic, n.Partition, 1), out var t, out var p) && (t, p) == (n.Topic, n.Partition)));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Of_all_short_topics_no_two_partitions_share_a_channel_and_no_channel_is_another_ones_vchannel()
     {
         var names = new HashSet<string>(StringComparer.Ordinal);

@@ -15,7 +15,7 @@ public sealed class ReleasedStateTests
         Directory.GetFiles(Folder, "clusters.tar.gz", SearchOption.AllDirectories)
             .Select(path => Path.GetFileName(Path.GetDirectoryName(path))!));
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [MemberData(nameof(Releases))]
     public void The_configs_and_notes_of_a_release_are_encoded_from_their_typed_state_to_the_same_bytes(string release)
     {

@@ -27,7 +27,7 @@ public sealed class TopicCodecTests
         ["kafka.name"] = ["Orders", "not a name", ""],
     };
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Any_stored_configs_are_written_back_unchanged()
     {
         var random = new Random(Seeds.First);

@@ -126,7 +126,7 @@ public sealed class ReplicaPlannerProperties
             known.Where((_, i) => isKnown[i]).ToDictionary(k => k.Channel, StringComparer.Ordinal),
             atOnce);
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_replica_comes_in_sync_only_if_it_follows_at_the_channels_term_and_needs_no_rebuild() => Check(c =>
     {
         foreach (var (name, channel) in c.Plan().State.Channels)
@@ -143,7 +143,7 @@ public sealed class ReplicaPlannerProperties
             channel.Replicas.Where(r => r.State == ReplicaProgress.InSync).Select(r => r.NodeId);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Nobody_who_says_that_his_copy_is_of_no_use_is_in_sync() => Check(c =>
     {
         foreach (var (name, channel) in c.Plan().State.Channels)
@@ -187,7 +187,7 @@ public sealed class ReplicaPlannerProperties
         Assert.Same(after, (c with { State = after }).Plan().State);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void There_are_never_more_new_sessions_than_there_is_room() => Check(c =>
         Assert.True(c.Intents().Sum(i => i.RecoveryTargets.Count) <= Math.Max(0, c.AtOnce - c.Active)));
 
@@ -208,7 +208,7 @@ public sealed class ReplicaPlannerProperties
         Assert.Empty(roomy.Intents(roomy.Applied()));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void What_is_asked_for_is_what_there_is_and_never_refused() => Check(c =>
     {
         foreach (var intent in c.Intents())

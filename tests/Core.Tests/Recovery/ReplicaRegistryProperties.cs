@@ -39,7 +39,7 @@ public sealed class ReplicaRegistryProperties
         Assert.Equal(0, again.Added.Count + again.Removed.Count + again.SessionsCreated.Count + again.SessionsSuperseded.Count);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Session_ids_only_rise_are_never_given_out_twice_and_belong_to_the_epoch() => Always((registry, _, before) =>
     {
         var now = registry.State;

@@ -110,7 +110,7 @@ public sealed class RestoreTests
         Assert.Null(state.FindPartition("orders-0")!.Value.Topic.Origin);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void No_history_of_deletions_and_restores_gives_a_log_to_two_topics()
     {
         var (random, state, created) = (new Random(54), MetadataState.Empty, new HashSet<string>(StringComparer.Ordinal));
@@ -181,7 +181,7 @@ public sealed class RestoreTests
             new MetadataSync(own, PortableMetadata.Between(null, primary, "a"), "b").Commands("a", 1, new HashSet<string>());
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(RestorableTopics.MaxTopics, 0)]
     [InlineData(15, RestorableTopics.MaxBytes / 16)]
     public void The_topic_that_was_deleted_first_makes_room_and_that_is_recorded(int fitting, long configBytes)

@@ -153,7 +153,7 @@ public sealed class AzuriteKillTests : IAsyncLifetime
 
     [Theory]
     [InlineData("")]
-    [InlineData("\0\0\0\n")]
+    [ExtraData("\0\0\0\n")]
     public async Task A_torn_last_entry_loses_its_whole_transaction_and_hides_no_later_write(string end)
     {
         await AddRowsAsync("before");
@@ -192,7 +192,7 @@ public sealed class AzuriteKillTests : IAsyncLifetime
         Assert.Equal("ab", await ReadAsync("log"));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_log_is_not_applied_to_what_an_earlier_release_has_saved_since()
     {
         await AddRowsAsync("saved");
@@ -212,7 +212,7 @@ public sealed class AzuriteKillTests : IAsyncLifetime
     }
 
     // On Windows a save fails while another program has the file open. Here a folder is in the way of its draft.
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_long_log_is_emptied_by_the_first_save_that_succeeds()
     {
         var obstacle = Directory.CreateDirectory($"{TableSnapshot}~");
@@ -233,7 +233,7 @@ public sealed class AzuriteKillTests : IAsyncLifetime
     }
 
     // All databases' timers have one period, so the tables have had their turn between two saves of the blobs.
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Growing_tables_are_saved_only_once_most_of_their_rows_are_deleted()
     {
         var keys = Enumerable.Range(0, 30).Select(n => $"row{n}").ToList();

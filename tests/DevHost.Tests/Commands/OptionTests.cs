@@ -56,7 +56,7 @@ public sealed class OptionTests
         Assert.StartsWith("--data is \"", refusal.Message, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("--nodes is \"x\": give a whole number from 1 to 16. See --help.", "--nodes", "x")]
     [InlineData(
         "--gateway-port is \"7071\": the control plane of cluster a already uses that port. Choose a different one.",

@@ -11,7 +11,7 @@ public sealed class SecondStartTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(true, "is in use by another Baton process")]
     [InlineData(false, "another port with --port")]
     public async Task It_advises_another_port_only_if_that_cluster_has_stopped(bool isRunning, string advice)

@@ -7,7 +7,7 @@ namespace Baton.DevHost.Tests.Commands;
 
 public sealed class VersionTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Every_program_prints_the_same_version_without_any_setting()
     {
         using var timeout = new CancellationTokenSource(OneCluster.Patience);

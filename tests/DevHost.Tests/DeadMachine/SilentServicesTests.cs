@@ -19,7 +19,7 @@ public sealed class SilentServicesTests(ITestOutputHelper output) : OneCluster("
 
     protected override Conditions Conditions => new(Storage: null, UsesTls: true);
 
-    [Fact, Needs(Tool.Namespaces)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Namespaces)]
     public async Task A_dead_leader_is_replaced_without_tokens_a_CA_telemetry_some_new_connections_or_name_lookups()
     {
         foreach (var service in Enum.GetValues<Silent>().Except([Silent.None]))

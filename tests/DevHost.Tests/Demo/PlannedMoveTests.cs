@@ -22,7 +22,7 @@ public sealed class PlannedMoveTests
         Problem.From(ApiError.Conflict("Node 'n1' has sent no heartbeat for 3143 ms: choose another node."));
     private static readonly Outcome Succeeds = new(Accepted: true, null);
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_conflict_at_the_request_or_in_the_operation_is_printed_and_retried(bool accepted)

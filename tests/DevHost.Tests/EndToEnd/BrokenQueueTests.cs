@@ -7,7 +7,7 @@ namespace Baton.DevHost.Tests.EndToEnd;
 [Tier(Tier.Gate)]
 public sealed class BrokenQueueTests() : OneCluster("broken-queue")
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task The_check_names_a_queue_that_does_not_deliver_and_queues_that_take_no_message()
     {
         var undelivered = await CheckAsync(TimeSpan.FromSeconds(20));

@@ -103,7 +103,7 @@ public sealed class DevHostCommandTests : IDisposable
         await KilledAsync(second, AllChildren(second));
     }
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Killed_with_its_emulator_under_writes_and_again_while_it_starts_it_keeps_every_acknowledged_write()
     {
         var arguments = SmallCluster();

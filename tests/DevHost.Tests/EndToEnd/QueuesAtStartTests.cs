@@ -27,7 +27,7 @@ public sealed class QueuesAtStartTests : IDisposable
         static string Port() => FormattableString.Invariant($"{HeldPort.Bind()}");
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_function_that_the_user_has_disabled_is_named_and_the_cluster_starts()
     {
         const string setting = "AzureWebJobs.UrgentFailover.Disabled";

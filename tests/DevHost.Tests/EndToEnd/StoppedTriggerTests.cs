@@ -8,7 +8,7 @@ namespace Baton.DevHost.Tests.EndToEnd;
 [Tier(Tier.Gate)]
 public sealed class StoppedTriggerTests() : OneCluster("stopped-trigger")
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_dead_leader_is_replaced_while_its_report_stays_in_the_queue()
     {
         var (client, channel, ct) = (Cluster.Client, Cluster.Channels[0], CancellationToken.None);

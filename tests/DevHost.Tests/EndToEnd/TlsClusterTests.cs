@@ -27,7 +27,7 @@ public sealed class TlsClusterTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Clients_see_no_error_while_a_node_moves_to_TLS_certificates_are_swapped_and_a_leader_dies_and_all_is_mirrored()
     {
         await using var clusters = await TwoClusters.StartAsync(_folder, Options, default);

@@ -13,7 +13,7 @@ public sealed class ApplicationRestoreTests(KafkaCluster fixture, ITestOutputHel
 {
     private const int Partitions = 2, Keys = 8;
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task Counts_are_exact_after_restores_to_two_random_times() => RunAsync(restores: 2);
 
     [Fact, Tier(Tier.Nightly)]

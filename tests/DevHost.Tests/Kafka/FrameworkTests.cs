@@ -16,7 +16,7 @@ public sealed class FrameworkTests(KafkaCluster fixture) : IClassFixture<KafkaCl
 {
     private const string Topic = "orders";
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_spare_consumer_and_an_idle_producer_get_keepalives_and_report_no_error()
     {
         await fixture.Cluster.RunAsync(new CreateTopic(Topic, 1));
@@ -41,7 +41,7 @@ public sealed class FrameworkTests(KafkaCluster fixture) : IClassFixture<KafkaCl
         Assert.Empty(one.Restarts.Concat(other.Restarts));
     }
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task With_the_pairs_name_only_the_loss_of_the_primary_restarts_a_consumer_and_no_transaction_hangs()
     {
         var folder = Directory.CreateTempSubdirectory("baton-pair-name-");

@@ -28,7 +28,7 @@ public sealed class GrowingIdsTests() : OneCluster("growing-ids")
 
     protected override Conditions Conditions => new(Storage: null, PaceMs: 150);
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Librdkafka_gets_64_ids_from_both_gateways_and_keeps_its_order()
     {
         _targets = [await StartGatewayAsync(), await StartGatewayAsync()];

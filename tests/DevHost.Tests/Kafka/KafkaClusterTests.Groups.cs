@@ -9,7 +9,7 @@ namespace Baton.DevHost.Tests.Kafka;
 /// <content>Groups and their offsets.</content>
 public sealed partial class KafkaClusterTests
 {
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Members_that_join_get_a_partition_each_and_one_that_dies_loses_its_own_after_its_session()
     {
         const int Partitions = 3;

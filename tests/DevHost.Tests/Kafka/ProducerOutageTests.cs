@@ -45,7 +45,7 @@ public sealed class ProducerOutageTests(ShortHoldCluster fixture, ITestOutputHel
 
     private string? CaFile => Cluster.Tls?.CaFile;
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Every_acknowledged_message_is_at_its_offset_after_outages_of_one_partition_and_failovers()
     {
         await using var second = Cluster.StartFurtherGateway(2);

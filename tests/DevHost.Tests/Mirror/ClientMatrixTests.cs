@@ -111,7 +111,7 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
     /// <summary>
     /// To the primary and its clients, that is a link that fails before the primary does. Java before 4.0 needs the pair's name for it.
     /// </summary>
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Groups_are_listed_without_a_lost_secondary_and_clients_still_follow_its_later_promotion()
     {
         await StartPairAsync(null, null);

@@ -6,7 +6,7 @@ namespace Baton.DevHost.Tests.Mirror;
 [Collection(nameof(RunsAlone))]
 public sealed class ClientsFollowTests(PacedPair pair, ITestOutputHelper output) : IClassFixture<PacedPair>
 {
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Clients_follow_a_switchover_without_error_loss_or_duplicate_and_resume_after_a_forced_promotion()
     {
         await using var clients = await RunningClients.StartAsync(pair, output, "follow");

@@ -49,7 +49,7 @@ public sealed class MirroredTransactionsTests(MirroredPair pair, ITestOutputHelp
         await AssertEqualAsync();
     }
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task After_an_asynchronous_promotion_each_transfer_is_booked_once_and_no_transaction_stays_open()
     {
         await using (var bank = await StartBankAsync("lossy"))
@@ -82,7 +82,7 @@ public sealed class MirroredTransactionsTests(MirroredPair pair, ITestOutputHelp
     }
 
     // librdkafka hangs only if it looked for the group's coordinator shortly before the promotion. Some of twenty producers do.
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Producers_that_are_sending_offsets_when_the_primary_dies_do_not_hang()
     {
         using var consumer = _clients.Consumer(c => LogIn(c).GroupId = "sending");

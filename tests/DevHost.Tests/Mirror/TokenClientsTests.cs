@@ -60,7 +60,7 @@ public sealed class TokenClientsTests : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task The_real_worker_runs_a_function_for_an_operators_token_and_not_for_a_readers()
     {
         using var http = new HttpClient { BaseAddress = _clusters.A.ControlPlane };

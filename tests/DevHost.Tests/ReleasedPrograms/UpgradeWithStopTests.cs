@@ -8,7 +8,7 @@ namespace Baton.DevHost.Tests.ReleasedPrograms;
 [Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
 public sealed class UpgradeWithStopTestsFrom040() : UpgradeWithStopTests("799176bb", "names no version", isSecondaryFirst: true);
 
-[Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
+[Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
 public sealed class UpgradeWithStopTestsFrom0100() : UpgradeWithStopTests("06424340", "runs 0.10.0", isSecondaryFirst: true);
 
 [Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]

@@ -5,7 +5,7 @@ using Baton.DevHost.Tests.EndToEnd;
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 
 /// <summary>An operator tries each wrong way from 0.10.0 to today's version, then the right one, and then the way back.</summary>
-[Collection(nameof(RunsAlone)), Tier(Tier.Gate)]
+[Collection(nameof(RunsAlone)), Tier(Tier.Nightly)]
 public sealed class WrongMixTests() : OneCluster("wrong-mix")
 {
     private Dictionary<string, string> _released = [];

@@ -5,7 +5,7 @@ public sealed class LocalSampleTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-sample-").FullName;
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task The_sample_invoices_each_order_once_on_a_local_cluster_although_it_is_killed_between_its_commits()
     {
         var kafkaPort = Port();

@@ -61,7 +61,7 @@ public sealed class ServiceBusBrokerTests : IAsyncLifetime
         Assert.Equal(0, _broker.Count(Queue));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_batch_arrives_whole_and_in_order()
     {
         await using var sender = _client.CreateSender(Queue);
@@ -204,7 +204,7 @@ public sealed class ServiceBusBrokerTests : IAsyncLifetime
         Assert.Equal(2, _broker.Count(Queue));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task An_urgent_message_is_handled_while_five_thousand_routine_ones_wait()
     {
         const int waiting = 5_000;

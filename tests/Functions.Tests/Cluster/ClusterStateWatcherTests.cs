@@ -54,7 +54,7 @@ public sealed class ClusterStateWatcherTests(ModelAccounts storage) : IClassFixt
         Assert.Null(await plane.Get<ClusterStateWatcher>().WaitAsync(1, TimeSpan.Zero, default).AtOnceAsync());
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_poll_that_is_ahead_of_the_stored_version_waits_and_hinders_no_other()
     {
         await using var plane = await StartAsync();

@@ -23,7 +23,7 @@ public sealed class FullStateRowTests(ModelAccounts storage) : IClassFixture<Mod
         Assert.Equal(200, (await plane.JoinProcessAsync("n2")).Status);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_state_whose_lists_of_declining_nodes_overflow_the_row_is_written_without_them()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());

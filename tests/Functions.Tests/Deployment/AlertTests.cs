@@ -62,7 +62,7 @@ public sealed partial class AlertTests : IDisposable
             StringComparison.Ordinal);
     }
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Bicep)]
     public async Task Every_alert_queries_metrics_and_dimensions_that_Azure_Monitor_gets()
     {
         var selectors = (await SelectorsAsync()).Select(s => (Name: s.Groups["name"].Value, Dimension: s.Groups["dimension"].Value))

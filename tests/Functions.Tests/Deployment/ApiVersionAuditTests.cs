@@ -12,7 +12,7 @@ public sealed class ApiVersionAuditTests : IDisposable
 
     public void Dispose() => _root.Delete(recursive: true);
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("2026-01-01", Site, "", 0, "1 API versions, 0 problems")]
     [InlineData("2026-01-02", Site, "", 1, "Microsoft.Web@2024-04-01 has no review")]
     [InlineData("2024-12-01", Site, "", 1, "Microsoft.Web@2024-04-01 has no review")]

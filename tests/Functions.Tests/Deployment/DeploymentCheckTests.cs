@@ -65,7 +65,7 @@ public sealed class DeploymentCheckTests : IDisposable
         await Task.WhenAll(clusters.Select(c => c.KillEverythingAsync()));
     }
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task The_check_fails_on_a_cluster_that_serves_clients_but_runs_no_failover_and_no_activity()
     {
         var disabled = new Dictionary<string, string>(StringComparer.Ordinal)

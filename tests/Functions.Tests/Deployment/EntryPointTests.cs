@@ -29,7 +29,7 @@ public sealed class EntryPointTests : IDisposable
 
     public void Dispose() => Directory.Delete(_checkout, recursive: true);
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Unix)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Unix)]
     public async Task A_hook_starts_in_a_new_checkout_and_stores_values_through_azd()
     {
         var azd = Path.Combine(_checkout, "azd");

@@ -34,7 +34,7 @@ public sealed class ProgramSettingsTests
     public async Task A_gateway_with_the_name_of_a_pair() =>
         await CheckGatewayAsync(await DeployedProgram.GatewayAsync(await AzdEnvironment.PrivateSecond.Value));
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false, "127.0.0.1")]
     [InlineData(true, "gateway.invalid")]
     public async Task A_gateway_elsewhere_advertises_the_Kafka_port_that_it_publishes(bool isPublic, string host)

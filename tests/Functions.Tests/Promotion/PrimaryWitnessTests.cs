@@ -40,7 +40,7 @@ public sealed class PrimaryWitnessTests(ModelAccounts storage) : IClassFixture<M
         Assert.True((await scene.StatusAsync()).IsProtected);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     [RealTime("Azurite: the model checks no signature")]
     public async Task A_signature_that_cannot_write_is_rejected_and_none_is_shown()
     {

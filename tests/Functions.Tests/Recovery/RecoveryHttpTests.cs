@@ -8,7 +8,7 @@ namespace Baton.Functions.Tests.Recovery;
 /// <summary>What operators and tools ask of recoveries.</summary>
 public sealed class RecoveryHttpTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(400, """ """)]
     [InlineData(400, """[]""")]
     [InlineData(400, """null""")]

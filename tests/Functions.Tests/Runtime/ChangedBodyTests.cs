@@ -79,7 +79,7 @@ public sealed class ChangedBodyTests(ModelAccounts storage) : IClassFixture<Mode
 
     public static TheoryData<string> Requests => [.. Bodies.Keys];
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [MemberData(nameof(Requests))]
     public async Task A_body_that_is_not_right_is_refused_in_words_and_writes_nothing(string request)
     {

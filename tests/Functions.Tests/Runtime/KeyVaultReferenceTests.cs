@@ -10,7 +10,7 @@ public sealed class KeyVaultReferenceTests
 {
     private const string Reference = "@Microsoft.KeyVault(VaultName=kv-baton;SecretName=cluster-secret)";
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("control plane", "Cluster:GatewaySecret", "Cluster:Secret", "Hooks:Secret")]
     [InlineData("node", "Cluster:AlternateSecret", "Cluster:ClientSecret", "Storage:ConnectionString")]
     [InlineData("gateway", "Cluster:ClientSecret", "Cluster:GatewaySecret", "Kafka:Certificate")]

@@ -22,7 +22,7 @@ namespace Baton.Functions.Tests.Runtime;
 
 public sealed partial class MetricsExportTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     [RealTime("The exporter's thread")]
     public async Task What_was_counted_is_sent_at_the_stop_at_the_latest()
     {

@@ -211,7 +211,7 @@ public sealed partial class RequestBodyTests
         .SelectMany(a => a.GetTypes())
         .Where(t => t.IsAssignableTo(typeof(IRequestBody)) && !t.IsInterface);
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [MemberData(nameof(Names))]
     public void A_body_without_a_member_is_refused_with_its_name_unless_none_has_a_meaning(string body)
     {

@@ -89,7 +89,7 @@ public sealed class RouteAccessTests(ModelAccounts storage) : IClassFixture<Mode
         Assert.Equal((function.Name, expected), (matched.Name, matched.Route.TokenRight));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     [RealTime("The Service Bus client's own sockets and timers")]
     public async Task Each_credential_opens_its_own_routes_and_no_response_shows_a_secret()
     {

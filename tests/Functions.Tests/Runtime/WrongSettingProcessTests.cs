@@ -7,7 +7,7 @@ namespace Baton.Functions.Tests.Runtime;
 [RealTime("A child process")]
 public sealed class WrongSettingProcessTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task It_ends_with_exit_code_2_and_one_line()
     {
         var errors = new ConcurrentQueue<string>();

@@ -78,7 +78,7 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
         await FailsAsync(TestIssuer.Sign(claims, "first"), reason);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("", """{"azp":"app"}""", null)]
     [InlineData("", """{"scp":"any","preferred_username":"ann"}""", null)]
     [InlineData("", """{"scope":"openid","nonce":"1"}""", null)]
@@ -217,7 +217,7 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
         Assert.Equal(2, _issuer.Fetches);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Unknown_key_ids_cost_one_fetch_per_interval()
     {
         await StartAsync();
@@ -231,7 +231,7 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
         Assert.Equal(3, _issuer.Fetches);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(503, "")]
     [InlineData(200, "<html>")]
     [InlineData(200, """{"issuer":"URL"}""")]

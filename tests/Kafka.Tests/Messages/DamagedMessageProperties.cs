@@ -8,7 +8,7 @@ public sealed class DamagedMessageProperties
     /// <summary>What reading one request of the golden ones' length may allocate.</summary>
     private const long MaxAllocated = 1024 * 1024;
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_damaged_request_is_refused_or_read_within_bounds()
     {
         var golden = GoldenBytes.Read(GoldenBytes.RequestFiles).Where(

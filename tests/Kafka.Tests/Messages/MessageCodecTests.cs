@@ -58,7 +58,7 @@ public sealed class MessageCodecTests
         Assert.Equal(["range", "roundrobin"], join.Protocols.Select(p => p.Name));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Each_message_goes_through_each_of_its_versions()
     {
         foreach (var api in KafkaApi.All)

@@ -13,7 +13,7 @@ public sealed class ZstdTests
 
     private static readonly byte[] SkippableFrame = [0x50, 0x2A, 0x4D, 0x18, 2, 0, 0, 0, 9, 9];
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Concatenated_frames_are_all_decoded() =>
         Assert.Equal([.. Plain, 1, 2, .. Plain], Unpack([.. Frame(Plain), .. SkippableFrame, .. RawFrame(20, [1, 2]), .. Frame(Plain)]));
 

@@ -118,7 +118,7 @@ public sealed class AccessTests(NodeFixture fixture) : IClassFixture<NodeFixture
         Assert.Contains("replication secret", problem.Detail, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("Cluster:AlternateSecret", TestNode.ControlSecret)]
     [InlineData("Cluster:AlternateClientSecret", TestNode.ClientSecret)]
     [InlineData("Cluster:AlternateReplicationSecret", ReplicationSecret)]
@@ -147,7 +147,7 @@ public sealed class AccessTests(NodeFixture fixture) : IClassFixture<NodeFixture
         }
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_control_secret_opens_the_client_paths_too()
     {
         var channel = NodeFixture.NewChannel();

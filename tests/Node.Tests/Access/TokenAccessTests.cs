@@ -50,7 +50,7 @@ public sealed class TokenAccessTests(NodeFixture fixture) : IClassFixture<NodeFi
         await TestNode.ProblemAsync(SendAsync(_issuer.Token("one", -1, "writer"), "GET", "metadata/topics"), ApiErrorCode.Unauthorized);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_superusers_token_opens_the_client_routes_but_no_stream_and_no_route_of_the_cluster()
     {
         foreach (var path in new[] { "metrics", "metadata/users", "channels/t-0/messages" })

@@ -127,7 +127,7 @@ public sealed class RequestBoundsTests(NodeFixture fixture) : IClassFixture<Node
         Assert.False(body.Asked);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     [RealTime("Kestrel measures a body's rate on its own thread and clock")]
     public async Task A_body_that_stops_coming_loses_its_place_and_its_sender_is_told()
     {

@@ -333,7 +333,7 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
         Assert.Equal(2, (await follower.StatusAsync(scene.Channel)).Term);
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("connect", """{"sessionId":0,"epoch":1}""")]
     [InlineData("connect", """{"sessionId":1,"epoch":0}""")]
     [InlineData("connect", """{"sessionId":1,"epoch":1,"leaderEndpoint":"ftp://x"}""")]

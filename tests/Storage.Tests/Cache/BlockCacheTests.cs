@@ -179,7 +179,7 @@ public sealed class BlockCacheTests
         Assert.Equal(7, Assert.Single(await node.Store.ReadTextsAsync("p0")).Length);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_new_leader_reads_its_replica_before_storage_but_not_where_the_log_is_compacted()
     {
         await StoreAsync(channels: 1, batches: 10, KiB);

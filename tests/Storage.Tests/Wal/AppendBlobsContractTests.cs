@@ -86,7 +86,7 @@ public sealed class AppendBlobsContractTests(AzuriteStorageFixture azurite) : IC
         Assert.Equal(kept, await blobs.ListAsync(_folder, default));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("blob", Loss.Answer)]
     [InlineData("blob", Loss.BeforeSending)]
     [InlineData("table", Loss.Answer)]

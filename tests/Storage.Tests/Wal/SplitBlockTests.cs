@@ -70,7 +70,7 @@ public sealed class SplitBlockTests
         await AssertLogAsync("ch", _large, "a");
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
@@ -146,7 +146,7 @@ public sealed class SplitBlockTests
         Assert.Equal(_large, read.Current.Record.Text());
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false, (4 * MiB) + 1)]
     [InlineData(true, 4 * MiB)]
     public async Task A_batch_that_ends_within_an_append_or_before_the_listed_end_is_damage(bool isSealed, int keptBytes)

@@ -65,7 +65,7 @@ public sealed class WalLimitsTests
         await AssertLargeAsync(NewStore(storage), fromLsn: 1);
     }
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     [RealTime("Azurite")]
     public async Task The_real_service_takes_a_segment_of_256_MiB_and_the_next_one()
     {

@@ -85,7 +85,7 @@ public sealed class WalRetentionTests
         Assert.Same(log, WalRetention.Trim(log, 100, OneHour, Now));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(1)]
     [InlineData(2)]
     public void Whatever_the_log_nothing_needed_goes_all_that_may_go_does_and_a_second_trim_finds_nothing(int seed)

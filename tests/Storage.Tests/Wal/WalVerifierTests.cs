@@ -172,7 +172,7 @@ public sealed class WalVerifierTests
         Assert.Equal(log.Texts.Count - hit.Sum(b => b.LastLsn - b.FirstLsn + 1), lsns.Count);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Whatever_is_garbled_each_record_is_given_as_it_was_written_or_reported_missing()
     {
         var seed = Seeds.First;

@@ -13,7 +13,7 @@ public sealed class ImportedAclsTests
 
     private static readonly AclCreation Grant = new(Topic, "ab", Literal, "User:ann", "*", Read, Allow);
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void No_pair_of_acls_allows_more_in_Baton_than_at_the_source()
     {
         AclCreation[] all =

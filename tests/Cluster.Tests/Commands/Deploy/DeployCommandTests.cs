@@ -78,7 +78,7 @@ public sealed class DeployCommandTests
         Assert.Equal(0, s.Azd.EnvironmentCount);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cluster_that_Azure_does_not_show_is_not_taken_for_a_lost_one() => DeployedAsync(async s =>
     {
         s.Azure.Faults = uri => uri.AbsolutePath.EndsWith(B, StringComparison.Ordinal) ? HttpStatusCode.ServiceUnavailable : null;
@@ -128,7 +128,7 @@ public sealed class DeployCommandTests
         await s.AssertProtectedAsync("a");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_users_own_certificate_is_installed_if_it_covers_the_name_and_is_never_renewed() => DeployedAsync(async s =>
     {
         s.Azd.Environment(B)["BATON_KAFKA_CERTIFICATE"] = CertificateFor("kafka.b.test");
@@ -185,7 +185,7 @@ public sealed class DeployCommandTests
         Assert.True(await s.Cluster.A.Client.MirrorAsync() is { MaxLagMs: null, Witness: null, Links: [{ IsConnected: true }] });
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_private_pair_gets_a_private_witness_and_both_addresses_instead_of_a_name() => RunAsync(async s =>
     {
         s.Keys = """ "settings": { "BATON_PRIVATE_NETWORK": true } """;
@@ -198,7 +198,7 @@ public sealed class DeployCommandTests
         await s.DeployAsync(0, "There is nothing to change.");
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(true)]
     [ExtraData(false)]
     public Task A_pair_of_the_manual_is_taken_over_and_keeps_its_settings(bool fromAnotherMachine) => RunAsync(async s =>
@@ -233,7 +233,7 @@ public sealed class DeployCommandTests
         await s.AssertProtectedAsync("a");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_single_cluster_with_users_and_no_topic_never_becomes_the_secondary() => RunAsync(async s =>
     {
         await s.ByHandAsync(B, "westus2");
@@ -249,7 +249,7 @@ public sealed class DeployCommandTests
         await s.Operator.InsistAsync("users show app -c a");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_slow_gateway_and_a_pause_cause_no_step() => DeployedAsync(async s =>
     {
         await s.Operator.InsistAsync("pause --for 2h --reason test -c a");

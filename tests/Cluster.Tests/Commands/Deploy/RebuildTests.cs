@@ -25,7 +25,7 @@ public sealed class RebuildTests
         await s.AssertProtectedAsync("a");
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(true)]
     [ExtraData(false)]
     public Task A_deleted_primary_is_rebuilt_as_the_secondary_of_the_cluster_that_promoted_itself(bool fromAnotherMachine) =>
@@ -44,7 +44,7 @@ public sealed class RebuildTests
             await s.AssertProtectedAsync("b");
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_whose_primary_is_lost_waits_for_the_operator_to_promote_it() => RunAsync(async s =>
     {
         s.Keys = WithoutWitness;
@@ -66,7 +66,7 @@ public sealed class RebuildTests
         await s.AssertProtectedAsync("b");
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData(false)]
     [InlineData(true)]
     public Task A_former_primary_is_attached_only_if_it_has_nothing_to_salvage(bool hasLostRecord) => RunAsync(async s =>

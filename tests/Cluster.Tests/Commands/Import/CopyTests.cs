@@ -15,7 +15,7 @@ public sealed class CopyTests
 {
     private const string Topic = "Orders";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_import_follows_transactions_deletions_and_new_partitions_and_ends_with_the_cutover() => Move.RunAsync(async move =>
     {
         await move.Admin.CreateTopicAsync(Topic, 2, "retention.ms=3600000", "min.insync.replicas=2");
@@ -94,7 +94,7 @@ public sealed class CopyTests
         },
         Pair.Plan with { Nodes = 2 });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task What_cannot_be_copied_is_named_and_left_alone_while_the_rest_goes_on() => Move.RunAsync(async move =>
     {
         var id = await move.Admin.CreateTopicAsync("recreated", 1);

@@ -10,7 +10,7 @@ public sealed class CutoverTests
 {
     private const string Topic = "Orders", Group = "Billing", Cutover = "cutover --yes --quiet-time 2";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cutover_is_refused_while_either_side_is_in_use() => RunAsync(async move =>
     {
         await move.ExpectAsync("cutover --quiet-time 1", 1, "Nothing was done");
@@ -78,7 +78,7 @@ public sealed class CutoverTests
         Assert.Equal(10, (await move.CommittedAsync("uncommitted", Topic)).Offset);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cutover_waits_for_an_open_transaction_that_holds_the_first_offset_of_a_group_in_its_topic() => RunAsync(async move =>
     {
         await move.Admin.CreateTopicAsync("other", 1);
@@ -107,7 +107,7 @@ public sealed class CutoverTests
         Assert.Equal(4, (await move.CommittedAsync(Group, Topic)).Offset);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_killed_cutover_is_repeated_without_moving_an_offset_back() => RunAsync(async move =>
     {
         await move.CommitAsync(move.Source, "stayed", Topic, 2);

@@ -12,7 +12,7 @@ namespace Baton.Cluster.Tests.Commands.Login;
 /// <summary>Where a password or a token comes from, where it goes, and what a login is shown.</summary>
 public sealed class LoginCommandTests
 {
-    [Fact, Needs(Tool.Unix)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Unix)]
     [UnsupportedOSPlatform("windows")]
     public Task A_password_from_standard_input_is_saved_for_the_owner_alone_until_the_logout() => RunAsync(async s =>
     {
@@ -168,7 +168,7 @@ public sealed class LoginCommandTests
         Assert.DoesNotContain(responses, response => response.Contains("secret", StringComparison.Ordinal));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData("--read --topic mine --group billing", "--to-earliest")]
     [InlineData("--read --topic mine --group billing", "--as-of 2s")]
     [ExtraData("--read --group billing", "--to-earliest")]
@@ -206,7 +206,7 @@ public sealed class LoginCommandTests
         await s.ExpectAsync(reset, 0, "Reset 1 offset");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_refusal_for_a_partition_of_a_hidden_topic_says_how_to_name_it() => RunAsync(async s =>
     {
         await s.Cluster.ExpectAsync("topics create orders");

@@ -27,7 +27,7 @@ public sealed class PairLoginTests
         Assert.Empty((await s.ExpectAsync("topics produce t again")).Error);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_login_with_one_gateway_names_the_other_cluster() => RunAsync(2, async s =>
     {
         await AddAnnAsync(s);
@@ -74,7 +74,7 @@ public sealed class PairLoginTests
             await s.ExpectAsync($"login {first} {second} --user ann", 2, $"{GatewayB}/ rejected the password");
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_password_that_was_changed_after_a_promotion_logs_in_beside_the_old_primary() => RunAsync(2, async s =>
     {
         await LogInAsync(s);

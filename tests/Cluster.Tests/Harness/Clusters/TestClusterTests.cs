@@ -8,7 +8,7 @@ public sealed class TestClusterTests
 {
     private static readonly TimeSpan Outage = TimeSpan.FromSeconds(40);
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("kill")]
     [InlineData("pause")]
     [InlineData("isolate")]
@@ -28,7 +28,7 @@ public sealed class TestClusterTests
         Assert.NotSame(leader, cluster.A.BusiestNode);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Nothing_is_acknowledged_while_every_storage_call_fails() => TestCluster.RunAsync(new(), async cluster =>
     {
         var producer = await StartProducerAsync(cluster);
@@ -43,7 +43,7 @@ public sealed class TestClusterTests
         Assert.Equal(1, (await sending).Offset);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_failover_waits_for_a_killed_control_plane_and_then_happens() => TestCluster.RunAsync(new(), async cluster =>
     {
         var producer = await StartProducerAsync(cluster);
@@ -56,7 +56,7 @@ public sealed class TestClusterTests
         Assert.InRange(cluster.Now - began, Outage, 2 * Outage);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_witnessed_pair_survives_the_loss_of_each_region_twice() => TestCluster.RunAsync(new() { Regions = 2 }, async cluster =>
     {
         await cluster.Operator.InsistAsync("attach b -c a --yes");

@@ -25,7 +25,7 @@ public sealed class SourceClusterTests
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(1);
     private static readonly CancellationToken None = CancellationToken.None;
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Partitions_of_several_leaders_take_turns_in_small_fetches() => RunAsync(["Kafka:BrokerIds=3"], async (s, source) =>
     {
         await s.CreateTopicAsync("t", 18, "retention.ms=86400000");
@@ -54,7 +54,7 @@ public sealed class SourceClusterTests
         Assert.Equal(["t"], (await source.MetadataAsync(null, None)).Topics.Where(t => !t.IsInternal).Select(t => t.Name));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_open_transaction_hides_its_records() => RunAsync([], async (s, source) =>
     {
         await s.CreateTopicAsync("t");
@@ -85,7 +85,7 @@ public sealed class SourceClusterTests
         Assert.Empty(await source.GroupOffsetsAsync("absent", [First], None));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_short_outage_is_hidden_and_a_long_one_is_transient() => RunAsync([], async (s, source) =>
     {
         await s.CreateTopicAsync("t");
@@ -165,7 +165,7 @@ public sealed class SourceClusterTests
             expected, (await Assert.ThrowsAsync<SourceException>(() => ConnectAsync(s, text, port))).Advice, StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_advertised_address_that_is_unreachable_is_named() => RunAsync([], async (s, source) =>
     {
         await s.CreateTopicAsync("t");

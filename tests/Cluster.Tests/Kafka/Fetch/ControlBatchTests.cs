@@ -51,7 +51,7 @@ public sealed class ControlBatchTests
         Assert.Equal((8, Ignored), await FetchControlAsync(reader, "t", offset: 0));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_control_batch_that_leads_to_the_start_is_not_stored_either() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t");

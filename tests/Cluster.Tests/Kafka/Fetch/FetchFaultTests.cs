@@ -34,7 +34,7 @@ public sealed class FetchFaultTests
         Assert.Equal((1, 1), (Reads(fetches), lookups.Count));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_fetch_returns_no_records_while_another_holds_the_memory_and_all_of_them_afterwards() => RunAsync(async s =>
     {
         var memory = s.Gateway.Service<AnswerMemory>();

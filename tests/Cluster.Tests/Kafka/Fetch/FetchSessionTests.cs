@@ -37,7 +37,7 @@ public sealed class FetchSessionTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_session_gets_exactly_what_has_changed_in_a_stateless_fetch_of_the_logs() =>
         KafkaScenario.RunAsync(KafkaScenario.Smallest with { Nodes = 2, Settings = ["Placement:AutoRebalance=false"] }, async s =>
         {

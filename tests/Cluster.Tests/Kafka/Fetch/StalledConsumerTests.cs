@@ -17,7 +17,7 @@ public sealed class StalledConsumerTests
 
     private static readonly byte[] Batch = Large(990_000);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_hundred_stalled_consumers_delay_another_s_large_batch_by_seconds() => RunAsync(async s =>
     {
         await StallAsync(s, 100);
@@ -82,7 +82,7 @@ public sealed class StalledConsumerTests
         Assert.False(waiting.IsCompleted);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(100, 3)]
     [InlineData(6_000, 2)]
     [InlineData(16_381, 0)]

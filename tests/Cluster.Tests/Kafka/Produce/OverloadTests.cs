@@ -36,7 +36,7 @@ public sealed class OverloadTests
             Assert.Equal(20, sent.Count);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_batch_times_out_at_its_requests_deadline() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t");
@@ -65,7 +65,7 @@ public sealed class OverloadTests
             Assert.Equal([0, 1], await s.WrittenAsync());
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("reset")]
     [ExtraData("killed")]
     [ExtraData("frozen")]
@@ -179,7 +179,7 @@ public sealed class OverloadTests
             Assert.Equal([0, 3, 5], await s.WrittenAsync());
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_status_names_a_node_whose_writes_queue_for_storage() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t");

@@ -75,7 +75,7 @@ public sealed class PipelineTests
             Assert.Empty(queue.ReportsOf(s.Gateway));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_full_partition_is_retried_in_order_and_holds_up_no_other() => KafkaScenario.RunAsync(Patient, async s =>
     {
         await s.CreateTopicAsync("t", 2);

@@ -14,7 +14,7 @@ namespace Baton.Cluster.Tests.Kafka.Produce;
 /// <summary>What Produce and InitProducerId respond.</summary>
 public sealed class ProduceTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Acks_other_than_0_1_and_all_are_rejected_and_nothing_is_written() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t");
@@ -27,7 +27,7 @@ public sealed class ProduceTests
         Assert.Empty(await s.WrittenAsync());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_batch_for_a_partition_that_has_no_channel_yet_waits_for_it_until_the_hold_is_over() =>
         KafkaScenario.RunAsync(["Kafka:HoldMs=4000"], async s =>
         {
@@ -56,7 +56,7 @@ public sealed class ProduceTests
             Assert.Equal(KafkaError.RequestTimedOut, (await s.Client.WriteAsync(Plain())).Error);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_plain_batch_does_not_overtake_one_that_its_client_retries_but_follows_one_that_is_rejected_for_good() =>
         KafkaScenario.RunAsync(["Kafka:HoldMs=100"], async s =>
         {
@@ -103,7 +103,7 @@ public sealed class ProduceTests
             Task<InitProducerIdResponse> InitAsync() => s.Client.CallAsync<InitProducerIdResponse>(new InitProducerIdRequest(null, 0));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_that_has_no_producer_id_closes_the_connection_so_that_the_client_asks_the_primary() =>
         ConnectedPair.RunAsync(async (cluster, atA, atB) =>
         {

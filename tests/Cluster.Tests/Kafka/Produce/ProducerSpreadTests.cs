@@ -15,7 +15,7 @@ public sealed class ProducerSpreadTests
     private static readonly string[] Unpaced = ["Wal:WritesPerSecond=0"];
     private static readonly TimeSpan Slow = TimeSpan.FromSeconds(1);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Only_an_idempotent_librdkafka_that_writes_to_a_wide_topic_sees_more_brokers() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("wide", Partitions);
@@ -95,7 +95,7 @@ public sealed class ProducerSpreadTests
         Assert.Equal([0, 1, 2], await s.WrittenAsync(6, "wide"));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("librdkafka", false)]
     [InlineData("apache-kafka-java", true)]
     public Task A_backlog_spreads_no_other_producer(string software, bool isIdempotent) => KafkaScenario.RunAsync(Unpaced, async s =>
@@ -115,7 +115,7 @@ public sealed class ProducerSpreadTests
         Assert.Equal(1, await BrokersAsync(client));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("Wal:WritesPerSecond=0")]
     [InlineData("Wal:WritesPerSecond=30")]
     public Task A_producer_whose_requests_are_admitted_one_at_a_time_is_spread(string pacing) =>

@@ -15,7 +15,7 @@ public sealed class SequenceTests
     private static readonly ClientOptions Librdkafka = new() { Software = "librdkafka" };
     private static readonly string[] ForgetsSoon = ["Node:ProducerIdExpirationMs=1000", "Node:CleanupIntervalMs=500"];
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Behind_a_rejected_batch_a_producer_is_out_of_order_until_it_fills_the_gap() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t", 1, "cleanup.policy=compact");
@@ -27,7 +27,7 @@ public sealed class SequenceTests
         Assert.Equal(1, (await s.Client.WriteAsync(Idempotent(1))).BaseOffset);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_batch_is_marked_as_pipelined_while_the_one_before_it_has_no_response() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t");
@@ -50,7 +50,7 @@ public sealed class SequenceTests
         Assert.Equal([KafkaError.RequestTimedOut, KafkaError.None, KafkaError.None], await InTurnAsync(s.Client, 0, [1, 0, 1]));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_client_that_can_overtake_retries_from_its_oldest_batch_before_it_may_skip_sequences() => KafkaScenario.RunAsync(async s =>
     {
         (string Software, int[] Retried)[] cases =
@@ -68,7 +68,7 @@ public sealed class SequenceTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task No_batch_overtakes_a_failed_one_of_a_forgotten_producer_however_late_it_arrives() =>
         KafkaScenario.RunAsync(ForgetsSoon, async s =>
         {
@@ -120,7 +120,7 @@ public sealed class SequenceTests
             Assert.Equal([KafkaError.RequestTimedOut, KafkaError.None], await InTurnAsync(client, 0, [50, 50]));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_producer_goes_on_in_a_recreated_topic_although_the_old_one_has_acknowledged_a_later_batch() =>
         KafkaScenario.RunAsync(["Kafka:HoldMs=100"], async s =>
         {

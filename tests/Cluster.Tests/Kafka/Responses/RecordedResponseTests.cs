@@ -19,8 +19,8 @@ public sealed class RecordedResponseTests
 
     [Theory]
     [InlineData("primary")]
-    [InlineData("secondary")]
-    [InlineData("superseded")]
+    [ExtraData("secondary")]
+    [ExtraData("superseded")]
     public async Task Every_version_of_every_api_gets_its_recorded_response(string role)
     {
         var transcript = "";

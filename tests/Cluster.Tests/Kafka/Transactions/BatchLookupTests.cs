@@ -15,7 +15,7 @@ public sealed class BatchLookupTests
 {
     private static readonly string[] Patient = ["Gateway:AttemptTimeoutMs=60000"];
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_batches_of_a_request_share_one_lookup_and_every_attempt_keeps_its_transaction() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t", 2);

@@ -15,7 +15,7 @@ namespace Baton.Cluster.Tests.Kafka.Transactions;
 /// <summary>A transactional producer's requests on their way to the coordinator, and what admin clients are shown.</summary>
 public sealed class CoordinatorRequestTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Any_gateway_is_the_coordinator_of_transactions_and_no_third_type_has_one() => KafkaScenario.RunAsync(async s =>
     {
         var broker = (await s.Client.MetadataAsync("t")).Brokers.Single();
@@ -26,7 +26,7 @@ public sealed class CoordinatorRequestTests
         Assert.Equal([KafkaError.InvalidRequest], await s.Client.ErrorsAsync(new FindCoordinatorRequest("", 2, ["k"])));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_version_is_read_once_for_a_request_and_every_attempt_carries_it() => KafkaScenario.RunAsync(async s =>
     {
         await s.CreateTopicAsync("t");

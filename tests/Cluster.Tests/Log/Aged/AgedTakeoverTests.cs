@@ -35,7 +35,7 @@ public sealed class AgedTakeoverTests
         }
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(1)]
     [ExtraData(BytesPerSecond)]
     public Task After_three_years_5000_such_states_fit_the_standby(int bytesPerSecond) => TestCluster.RunAsync(Plan, async cluster =>

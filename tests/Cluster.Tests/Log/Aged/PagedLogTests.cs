@@ -127,7 +127,7 @@ public sealed class PagedLogTests
         Assert.Equal(topic.MessagesFrom(0).Select(message => new Entry(message.Offset + 1, message.Value)), mirrored);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_deleted_topic_is_restored_with_its_pages_or_erased_with_them() => RunAsync(Plan, async topic =>
     {
         var cluster = topic.Cluster;
@@ -148,7 +148,7 @@ public sealed class PagedLogTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_metadata_log_is_paged_survives_lost_pages_and_is_trimmed() => TestCluster.RunAsync(
         RollingPlan with { Nodes = 2, Settings = [.. RollingPlan.Settings, "Wal:RetainMs=40000", "Wal:RetainRemovedMs=0"] },
         async cluster =>

@@ -16,7 +16,7 @@ public sealed class BroadcastDeliveryTests
 {
     private const string Everywhere = "ch1_v1 ch1_vcontrol ch2_v2";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_broadcast_reaches_every_vchannel_once_however_often_it_is_sent_and_its_id_takes_no_other_message() =>
         TwoChannels.StandaloneAsync(async a =>
         {
@@ -32,7 +32,7 @@ public sealed class BroadcastDeliveryTests
             Assert.Equal(3, (await a.BroadcastRecordsAsync()).Count);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_broadcast_that_was_stored_and_never_started_is_started_by_the_sweep_after_its_grace() =>
         TwoChannels.StandaloneAsync(async a =>
         {

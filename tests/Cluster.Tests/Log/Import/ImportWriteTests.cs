@@ -19,7 +19,7 @@ public sealed class ImportWriteTests
 {
     private const long Far = 1L << 40;
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Records_land_at_their_offsets_and_producers_continue_at_the_end() => KafkaScenario.RunAsync(async scenario =>
     {
         var topic = await CreateAsync(scenario.Http, "message.timestamp.type=LogAppendTime", "max.message.bytes=100");
@@ -168,7 +168,7 @@ public sealed class ImportWriteTests
             Assert.Equal(2, appended.LastLsn);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_repair_that_loses_records_stops_the_import() => KafkaScenario.RunAsync(LogDamage.Settings, async scenario =>
     {
         var topic = await CreateAsync(scenario.Http);

@@ -86,7 +86,7 @@ public sealed class MirroredCutoverTests
         await AssertWholeAsync(move, count: 10);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cutover_that_the_secondary_has_interrupted_continues_after_a_restart_of_the_metadata_leader() => RunAsync(async move =>
     {
         var tap = WithholdEndOfImport(move);
@@ -100,7 +100,7 @@ public sealed class MirroredCutoverTests
         await move.Cluster.Pair.AssertEqualAsync();
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_cutover_that_waits_still_refuses_a_source_that_is_written_to() => RunAsync(async move =>
     {
         move.Cluster.B.KillForNow();

@@ -60,7 +60,7 @@ public sealed class BinaryDataTests
         }
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("000001a2e0000007", 1_799_054_426_119)]
     [InlineData("0000000001000000", 16_777_216)]
     [ExtraData("fffffffe", -2)]
@@ -80,7 +80,7 @@ public sealed class BinaryDataTests
         await s.Cluster.ExpectAsync("topics tail t --key 5", 0, "found 0. The search is complete.");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_key_of_eight_bytes_may_be_Avro_if_its_value_has_a_schema_id() => KafkaScenario.RunAsync(async s =>
     {
         await SearchTests.ProduceAsync(s.Gateway, new NewMessage([0, 0, 0, 0, 2, 14], Key: [0, 0, 0, 0, 1, 0xC0, 0xB8, 0x02]));

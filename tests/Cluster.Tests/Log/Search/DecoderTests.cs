@@ -170,7 +170,7 @@ public sealed class DecoderTests
     public void Protobuf_that_would_be_shown_wrongly_gives_the_bytes_and_a_reason(string hex, string reason) =>
         AssertFails("PROTOBUF", Shop, hex, reason);
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("message M { int32 = ", 1, "line 1")]
     [ExtraData("message M { ", 4_999, "schema cannot be used")]
     [InlineData("message M { ", 80_000, "too many declarations")]

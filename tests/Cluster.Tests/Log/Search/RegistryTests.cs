@@ -53,7 +53,7 @@ public sealed class RegistryTests
         await s.Cluster.ExpectAsync("topics tail t", 0, "PAID");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Keys_that_only_look_framed_cost_few_lookups_and_values_are_still_decoded() => RunAsync("right", async s =>
     {
         var numbered = Enumerable.Range(0, 200).Select(i => new NewMessage(Key: [0, 0, 1, 0, (byte)i, 0, 0, 0]));
@@ -64,7 +64,7 @@ public sealed class RegistryTests
         Assert.Equal(18, _requests);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_wrong_password_is_explained() => RunAsync("wrong", async s =>
     {
         await SearchTests.ProduceAsync(s.Gateway, Messages);

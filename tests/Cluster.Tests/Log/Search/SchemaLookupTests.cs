@@ -12,7 +12,7 @@ public sealed class SchemaLookupTests
 {
     private const string Seven = "00000000010e", AzureId = "0f3c9a1e5b7d4c2a8e6f1b3d5a7c9e0f";
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(RegistryKind.Confluent)]
     [InlineData(RegistryKind.OlderConfluent)]
     public Task An_id_and_its_references_are_read_in_the_context_that_has_the_topics_subject(RegistryKind kind) => RunAsync(
@@ -31,7 +31,7 @@ public sealed class SchemaLookupTests
             Assert.Equal("Key", text.Key.TypeName);
         });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(RegistryKind.Confluent, "t-value", ":.test:other-value", "First")]
     [InlineData(RegistryKind.OlderConfluent, "t-value", ":.test:other-value", "First")]
     [ExtraData(RegistryKind.Confluent, "t-value", ":.test:t-value", null)]
@@ -59,7 +59,7 @@ public sealed class SchemaLookupTests
         new(RegistryKind.Confluent, Record(1, "First", "First"), Record(1, ":.copy:First", "First"), Record(2, ":.test:x", "Second")),
         async s => Assert.Equal("First", (await ShowAsync(s, Seven)).TypeName));
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_reference_is_not_taken_from_another_context() => RunAsync(
         new(RegistryKind.Confluent, new(1, "t-value", "'Line'", null, "line"), Record(2, ":.test:line", "Line")),
         async s => Assert.Contains("only another context", (await ShowAsync(s, Seven)).Reason, StringComparison.Ordinal));
@@ -121,7 +121,7 @@ public sealed class SchemaLookupTests
             }
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Other_headers_do_not_keep_a_value_from_being_decoded() => RunAsync(
         new(RegistryKind.Confluent, Record(1, "t-value", "First")),
         async s =>
@@ -137,7 +137,7 @@ public sealed class SchemaLookupTests
             Assert.Equal(("First", 9), (text.Value.TypeName, text.Key.SchemaId));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Azures_messages_are_reported_without_a_registry_and_a_search_counts_them() => KafkaScenario.RunAsync(async s =>
     {
         var id = Encoding.UTF8.GetBytes(AzureId);

@@ -45,7 +45,7 @@ public sealed class SearchTests
         await s.Cluster.ExpectAsync("topics tail t", 0, "0x0000000000001267");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_search_stops_at_its_limit_and_continues_with_the_next_message() => KafkaScenario.RunAsync(async s =>
     {
         foreach (var value in (string[])["a", "b", "c"])
@@ -130,7 +130,7 @@ public sealed class SearchTests
         Assert.StartsWith(Held, Assert.Single((await SearchAsync(s.Gateway, "before=0:latest")).Skipped), StringComparison.Ordinal);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(1, 10)]
     [ExtraData(7, 10)]
     [InlineData(1_000, 10)]
@@ -179,7 +179,7 @@ public sealed class SearchTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_key_as_it_is_shown_can_be_produced_and_found() => KafkaScenario.RunAsync(async s =>
     {
         await ProduceAsync(s.Gateway, new NewMessage("first"u8.ToArray(), [0, 0, 0, 0, 0, 0, 0x12, 0x67]));
@@ -218,7 +218,7 @@ public sealed class SearchTests
         Assert.DoesNotContain("effect", next.Problem!.Detail, StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Searches_yield_to_waiting_clients_and_two_run_at_once() => KafkaScenario.RunAsync(async s =>
     {
         await s.Cluster.ExpectAsync("topics produce t a");

@@ -32,7 +32,7 @@ public sealed class PairNameTests
         Assert.Equal(-1, (await named.FetchAsync(Topic, rack: "b"))[0].PreferredReadReplica);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Librdkafka_keeps_its_former_coordinator_at_the_name_after_a_promotion() => RunAsync(async cluster =>
     {
         cluster.A.KillForNow();
@@ -115,7 +115,7 @@ public sealed class PairNameTests
             Assert.Equal(KafkaError.None, await named.ProduceAsync(Topic));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_single_cluster_has_its_name_without_an_attach() => TestCluster.RunAsync(Plan with { Regions = 1 }, async cluster =>
     {
         await cluster.Operator.InsistAsync($"topics create {Topic} -c a");
@@ -126,7 +126,7 @@ public sealed class PairNameTests
         Assert.Equal(KafkaError.None, await named.ProduceAsync(Topic));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_detached_cluster_loses_the_name_and_the_primary_keeps_it() => RunAsync(async cluster =>
     {
         using var idle = await cluster.ConnectByPairNameAsync();

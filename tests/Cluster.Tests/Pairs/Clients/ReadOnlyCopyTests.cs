@@ -20,7 +20,7 @@ public sealed class ReadOnlyCopyTests
 
     private static readonly ClientOptions Librdkafka = new() { Software = "librdkafka" };
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Metadata_names_the_primary_calls_no_topic_unknown_and_ends_the_connection() => RunAsync("", async cluster =>
     {
         // As when the primary is unreachable, or has rotated its secret.
@@ -115,7 +115,7 @@ public sealed class ReadOnlyCopyTests
         Assert.Equal(NotLeader, await client.ProduceAsync("old"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_import_brings_records_and_offsets_back_from_the_copy_unless_it_has_both_addresses() => RunAsync("", async cluster =>
     {
         await cluster.ExpectAsync("topics delete old --yes -c a");

@@ -40,7 +40,7 @@ public sealed class ReadReplicaTests
             Assert.Equal(KafkaError.None, (await atB.FetchAsync(Topic, rack: "b", offset: 1))[0].Error);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Only_the_primary_resets_a_consumer() => RunAsync(async (cluster, atA, atB) =>
     {
         Assert.Empty(await atA.ErrorsAsync(new DeleteRecordsRequest([new(Topic, [new(0, 1)])], 10_000)));
@@ -51,7 +51,7 @@ public sealed class ReadReplicaTests
         Assert.Equal((KafkaError.OffsetOutOfRange, -1), (fetched.Error, fetched.PreferredReadReplica));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData("deleted")]
     [InlineData("lagging")]
     public Task A_consumer_that_stays_at_its_read_replica_after_an_error_is_referred_back_to_the_primary(string cause) =>

@@ -23,7 +23,7 @@ public sealed class RedirectTests
 
     private const string DropsSoon = "Kafka:IsolationTimeoutMs=1000", NeverDrops = "Kafka:IsolationTimeoutMs=3600000";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_primary_that_cannot_tell_whether_it_was_replaced_sends_clients_to_their_bootstrap_servers() =>
         RunAsync([], async cluster =>
         {
@@ -161,7 +161,7 @@ public sealed class RedirectTests
         Assert.False(await ServesNewClientAsync(cluster, cluster.A));
     });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_secondary_names_no_leader_and_no_coordinator_until_it_has_its_broker_id() => RunAsync([], async cluster =>
     {
         using var client = await cluster.ConnectAsync(cluster.B);

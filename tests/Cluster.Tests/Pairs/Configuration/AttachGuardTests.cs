@@ -11,7 +11,7 @@ namespace Baton.Cluster.Tests.Pairs.Configuration;
 /// <summary>What a control plane checks by itself when it is asked over HTTP to attach or detach a mirror.</summary>
 public sealed class AttachGuardTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_promoted_cluster_follows_its_unreachable_old_primary_only_with_discard() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var b = pair.Cluster.B;
@@ -66,7 +66,7 @@ public sealed class AttachGuardTests
         Assert.Contains("orders", response.Problem!.Detail, StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task ReadOnly_is_rejected_where_it_would_have_no_effect() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var a = pair.Cluster.A;

@@ -7,7 +7,7 @@ namespace Baton.Cluster.Tests.Pairs.Configuration;
 
 public sealed class ConfigurationUpdateTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_update_is_appended_to_every_channel_and_then_stored() => TwoChannels.StandaloneAsync(async a =>
     {
         var response = await a.ApplyAsync(new(TwoChannels.FromB));

@@ -86,7 +86,7 @@ public sealed class TopicHandoverTests
         Assert.Matches("was aborted.* within 15 s. Not being mirrored to cluster b", response.Problem!.Detail);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_successor_that_is_down_is_refused_without_a_pause() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var a = pair.Cluster.A;
@@ -100,7 +100,7 @@ public sealed class TopicHandoverTests
         Assert.Equal((409, version), (response.Status, (await a.StoredAsync()).Meta.Version));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Killed_at_any_call_the_next_attempt_completes_it() => Pair.RunAsync(CrashPoint.Plan, pair =>
     {
         var primary = pair.Cluster.A;

@@ -206,7 +206,7 @@ public sealed class AddedTopicTests
         Assert.Equal(["old kept open", "kept"], await ReadAsync(b, "extra", "pay"));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("a")]
     [ExtraData("b")]
     public Task The_cut_goes_on_under_a_new_metadata_leader(string region) => RunAsync(async (cluster, _, b) =>
@@ -267,7 +267,7 @@ public sealed class AddedTopicTests
         Assert.InRange((await b.ReadAsync("extra-0")).Single().Lsn, LogGap.LsnsPerEpoch, long.MaxValue);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_producer_whose_open_transaction_includes_it_can_abort_after_a_lossless_promotion() => RunAsync(async (cluster, _, _) =>
     {
         await cluster.ExpectAsync(RpoZero);
@@ -355,7 +355,7 @@ public sealed class AddedTopicTests
         Assert.Equal(["extra-0"], lag.Channels);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(Exclude)]
     [ExtraData("topics delete extra --yes -c a")]
     public Task Its_removal_ends_the_copy(string remove) => RunAsync(async (cluster, _, _) =>
@@ -368,7 +368,7 @@ public sealed class AddedTopicTests
         await cluster.Pair.UntilEqualAsync();
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_failback_that_leaves_it_out_keeps_it_whole_on_the_former_primary() => RunAsync(async (cluster, a, _) =>
     {
         await AddAsync(cluster);

@@ -16,7 +16,7 @@ namespace Baton.Cluster.Tests.Pairs.Mirroring;
 /// <summary>When a node of the primary says that the secondary has a channel.</summary>
 public sealed class BarrierTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_node_does_not_respond_before_it_has_the_metadata() => RunAsync(async (cluster, _, b) =>
     {
         var request = RequestFor(b) with { MetadataLsn = long.MaxValue };
@@ -84,7 +84,7 @@ public sealed class BarrierTests
         }
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_node_leaves_out_a_channel_that_it_does_not_lead_or_that_has_not_skipped_the_used_offsets() =>
         RunAsync(async (cluster, a, b) =>
         {

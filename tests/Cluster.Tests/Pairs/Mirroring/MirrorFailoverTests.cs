@@ -68,7 +68,7 @@ public sealed class MirrorFailoverTests
             await UntilEqualAsync(pair);
         });
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task Pings_replace_a_frozen_leader_of_a_secondary_and_its_successor_serves_what_retention_has_left() =>
         TestCluster.RunAsync(Pair.Plan with { Nodes = 2, Settings = [.. Trimming, .. OnlyPings] }, async cluster =>
         {

@@ -70,7 +70,7 @@ public sealed class MirrorStreamTests(ITestOutputHelper output)
         await cluster.ExpectEventuallyAsync("verify a b", 0, "are equal");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_position_beyond_what_was_sent_confirms_nothing() => RunAsync(async cluster =>
     {
         await cluster.ExpectAsync(RpoZero);

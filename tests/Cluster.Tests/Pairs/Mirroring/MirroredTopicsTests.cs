@@ -75,7 +75,7 @@ public sealed class MirroredTopicsTests
             Every.Item(rejected, problem => Assert.Equal((409, a.Id), (problem?.Status, problem?.Primary)));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_failback_makes_the_logs_equal_whatever_each_side_did_and_the_lost_records_stay_in_the_salvage() =>
         Pair.RunAsync(Pair.Plan, async pair =>
         {
@@ -133,7 +133,7 @@ public sealed class MirroredTopicsTests
         Assert.Equal(["t/0 : 1:a 2:b 4:txn"], await pair.AssertEqualAsync());
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_restored_topic_continues_in_the_logs_of_both_clusters_and_the_timeline_says_so() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var (a, b) = (pair.Primary, pair.Secondary);

@@ -104,7 +104,7 @@ public sealed class OlderPeerTests
         await pair.Cluster.ExpectEventuallyAsync("status -c b", 0);
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [ExtraData("attach b --yes -c a")]
     [InlineData("attach a --yes -c b")]
     [ExtraData("attach a --discard --yes -c b")]

@@ -35,7 +35,7 @@ public sealed class OverloadedMirrorTests(ITestOutputHelper output)
         Every.Item(greedy.Acknowledged.Concat(modest.Acknowledged), batch => Assert.Equal(1, batch.Delivery.Attempts));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_batch_that_cannot_be_confirmed_within_its_timeout_is_not_written() => RunAsync(Pair.Plan, RpoZero, async cluster =>
     {
         var load = Task.WhenAll(Enumerable.Range(0, 6).Select(n => Bulk(cluster, $"bulk{n}", 6).RunAsync(Duration / 2)));

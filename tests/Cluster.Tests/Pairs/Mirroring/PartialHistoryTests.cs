@@ -22,7 +22,7 @@ public sealed class PartialHistoryTests
 
     private static readonly TimeSpan Age = TimeSpan.FromSeconds(20);
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Older_records_are_left_out_except_of_a_compacted_topic_and_readers_go_to_the_primary() => RunAsync(async (cluster, _, b) =>
     {
         await cluster.Pair.AttachAndVerifyAsync(Since);
@@ -45,7 +45,7 @@ public sealed class PartialHistoryTests
         }
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [ExtraData(true)]
     public Task The_first_primary_keeps_its_history_while_the_other_leads_and_deletions_still_reach_both(bool isForced) =>
@@ -69,7 +69,7 @@ public sealed class PartialHistoryTests
             Assert.Equal("", await b.TextsAsync("events-0"));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_leader_that_dies_between_the_gap_and_the_start_leaves_that_to_the_next() => RunAsync(async (cluster, _, b) =>
     {
         var node = cluster.B.Nodes[0];
@@ -172,7 +172,7 @@ public sealed class PartialHistoryTests
         Assert.InRange((long)JsonNode.Parse(await cluster.ExpectAsync("attach b -c a --dry-run --json"))!["bytes"]!, 50_000, 52_000);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Applications_stay_exact_through_a_promotion_and_a_failback() => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         // Clients know both addresses, and must not write to b while it stands alone.
@@ -215,7 +215,7 @@ public sealed class PartialHistoryTests
         await cluster.ExpectAsync($"attach b -c a --yes {Since}", 0, "Left out: about 50 TiB");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Verify_takes_a_time_and_topics_and_a_later_since_takes_nothing_from_a_secondary() => RunAsync(async (cluster, _, _) =>
     {
         await cluster.Pair.AttachAndVerifyAsync();

@@ -43,7 +43,7 @@ public sealed class RemovalTests
         await cluster.ExpectEventuallyAsync("status -c a");
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(Choose)]
     [InlineData("rpo 0 --yes -c a")]
     [InlineData("rpo 2s --yes -c a")]

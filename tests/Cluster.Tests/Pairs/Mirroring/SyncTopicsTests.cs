@@ -144,7 +144,7 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
         Assert.Equal("unconfirmed", await read);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_node_that_was_out_of_the_cluster_assumes_the_choice_until_it_has_caught_up() =>
         RunAsync(Pair.Plan with { Nodes = 3 }, async (cluster, a, _) =>
         {
@@ -189,7 +189,7 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
             Assert.Single(await a.ReadAsync("pay-0"), entry => entry.Text == "waited");
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_chosen_topic_goes_on_while_the_primary_is_alone_and_is_safe_again_afterwards() => RunAsync(async (cluster, a, b) =>
     {
         await cluster.ExpectAsync(Choose);
@@ -222,7 +222,7 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
         Assert.Equal("first second", await FetchAsync(cluster.B));
     });
 
-    [Theory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(Choose)]
     [ExtraData("rpo 0 --yes -c a")]
     public Task A_new_leader_serves_the_confirmed_records_without_the_secondary(string rpo) =>

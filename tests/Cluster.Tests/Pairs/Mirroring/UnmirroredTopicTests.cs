@@ -81,7 +81,7 @@ public sealed class UnmirroredTopicTests
         Assert.Equal("paid", await a.TextsAsync("payments-0"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_salvage_names_it_and_the_cluster_that_has_the_loss() => RunAsync(async (cluster, _, _) =>
     {
         await cluster.Pair.SupersedeAsync();
@@ -90,7 +90,7 @@ public sealed class UnmirroredTopicTests
         await cluster.ExpectEventuallyAsync("salvage --records -c b", 0, "`baton salvage --cluster a`");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_switchover_aborts_its_open_transaction_so_that_readers_get_past_that() => RunAsync(async (cluster, a, _) =>
     {
         var open = await TransactionalProducer.InitAsync(new KafkaClient(cluster, "open", new()), "open", 300_000);
@@ -126,7 +126,7 @@ public sealed class UnmirroredTopicTests
         Assert.Equal(KafkaError.None, await client.ProduceAsync("payments"));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_failback_with_wider_patterns_warns_that_it_retires_it() => RunAsync(async (cluster, _, _) =>
     {
         await cluster.Pair.SupersedeAsync();

@@ -34,9 +34,9 @@ public sealed class PairStepTests
         select new object[] { procedure, fault };
 
     [Theory]
-    [InlineData(Procedure.Switchover, PairFault.Cut, 1)]
+    [ExtraData(Procedure.Switchover, PairFault.Cut, 1)]
     [InlineData(Procedure.Switchover, PairFault.Cut, 2)]
-    [InlineData(Procedure.Switchover, PairFault.LoseA, 3)]
+    [ExtraData(Procedure.Switchover, PairFault.LoseA, 3)]
     [InlineData(Procedure.SwitchoverWithWitness, PairFault.LoseB, 2)]
     [InlineData(Procedure.SetWitness, PairFault.LoseA, 2)]
     [InlineData(Procedure.Promote, PairFault.LoseB, 2)]

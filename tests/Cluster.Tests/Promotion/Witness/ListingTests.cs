@@ -80,7 +80,7 @@ public sealed class ListingTests
         await AssertListedOnlyAfterAsync(pair, olderCut!.Remove);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_proof_holds_only_for_the_present_configuration_and_its_witness() => ProtectedAsync(async pair =>
     {
         var prover = pair.A.Nodes[0].Service<SyncProver>();

@@ -139,7 +139,7 @@ public sealed class PrimaryWitnessTests
         Assert.True(await StatusAsync(pair.B) is { IsProtected: true, Record: { Epoch: 2, Primary: "b", InSync: ["a"] } });
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_witness_is_removed_only_once_the_secondary_cannot_rely_on_rpo_0() => ProtectedAsync(async pair =>
     {
         var (a, removal) = (pair.A, new UpdateReplicateConfigurationRequest(await pair.A.ConfigurationAsync() with { Witness = null }));
@@ -178,7 +178,7 @@ public sealed class PrimaryWitnessTests
         Assert.Equal([WitnessPhase.Unlisted], phases);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_blob_of_something_else_is_not_overwritten() => UnattachedAsync([], async pair =>
     {
         await pair.AttachAsync();

@@ -54,7 +54,7 @@ public sealed class ReplacedPrimaryTests
         Assert.Equal((409, WitnessPhase.Replaced), (response.Status, await PhaseAsync(a)));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_override_promotes_a_primary_that_cannot_read_the_witness_but_none_that_still_has_it() => ProtectedAsync(async pair =>
     {
         var request = await OverrideAsync(pair.A);
@@ -67,7 +67,7 @@ public sealed class ReplacedPrimaryTests
         await AssertTakenBackAsync(pair.A, "b");
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Killed_at_any_call_of_the_override_a_primary_that_has_not_read_the_witness_never_goes_on_in_its_old_epoch() =>
         CrashPoint.SweepAsync(step: 13, async call =>
         {
@@ -116,7 +116,7 @@ public sealed class ReplacedPrimaryTests
             Assert.Equal(409, (await a.UpdateAsync(new(await a.ConfigurationAsync() with { MaxLagMs = null }))).Status);
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Without_a_witness_a_superseded_primary_that_is_promoted_begins_an_epoch() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var (a, b) = (pair.Cluster.A, pair.Cluster.B);
@@ -130,7 +130,7 @@ public sealed class ReplacedPrimaryTests
         Assert.Equal((stored.Meta.Version, "b", null), (stored.Role!.Basis.PrimarySince, stored.Role.Promotion?.From, stored.Superseded));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_promoted_cluster_is_superseded_by_its_former_primary_and_can_be_promoted_once_more() =>
         ProtectedAsync([], async pair =>
         {

@@ -69,7 +69,7 @@ public sealed class SecondaryWitnessTests
             Assert.Equal((WitnessPhase.Alone, 0), (await PhaseAsync(b), (await pair.RecordAsync()).InSync.Count));
         });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task It_stays_the_secondary_and_says_why_once_for_each_reason() => ProtectedAsync(async pair =>
     {
         // Each reason begins before the last one ends.
@@ -127,7 +127,7 @@ public sealed class SecondaryWitnessTests
         Every.Item(pair.HookEvents, hook => Assert.Equal("promotion.automatic", hook.GetProperty("type").GetString()));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_promotion_that_loses_the_witness_to_the_primary_changes_nothing() => ProtectedAsync(async pair =>
     {
         var (b, record) = (pair.B, await pair.RecordAsync());
@@ -171,7 +171,7 @@ public sealed class SecondaryWitnessTests
         Every.Item(["unlisted", "baton attach a --cluster b"], text => Assert.Contains(text, status.Problem, StringComparison.Ordinal));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Killed_at_any_call_it_ends_as_the_primary_of_the_pair_in_the_next_epoch() => ProtectedAsync(pair =>
         CrashPoint.SweepAsync(step: 17, async call =>
         {

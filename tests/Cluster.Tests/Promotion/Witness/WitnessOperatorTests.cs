@@ -7,7 +7,7 @@ public sealed class WitnessOperatorTests
 {
     private const string Protected = "The pair is protected.";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task An_operator_sets_a_witness_changes_roles_and_limits_through_it_and_removes_it() => Pair.RunAsync(Pair.Plan, async pair =>
     {
         var cluster = pair.Cluster;

@@ -17,7 +17,7 @@ public sealed class ReconcileTests
 {
     private const string Probes = "GET ^/health", Opens = "POST /open";
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_pass_tells_a_leader_what_it_lacks_in_one_request_and_others_nothing() => Passes.RunAsync(2, [], async cluster =>
     {
         var (behind, other) = (cluster.A.Nodes[0], cluster.A.Nodes[1]);
@@ -59,7 +59,7 @@ public sealed class ReconcileTests
         Assert.DoesNotContain(TableNames.Nodes, written);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_node_that_has_taken_over_the_address_of_another_is_told_nothing() => Passes.RunAsync(2, [], async cluster =>
     {
         var (gone, stranger) = (cluster.A.Nodes[0], cluster.A.Nodes[1]);
@@ -75,7 +75,7 @@ public sealed class ReconcileTests
         Assert.Contains($"{gone}: http://{gone}/ is node '{stranger}'", pass.Summary, StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_failover_in_the_middle_of_a_pass_wins_and_the_stale_request_changes_nothing() =>
         Passes.RunAsync(2, ["Reconcile:ProbeTimeoutMs=10000", "Reconcile:NodeTimeoutMs=60000"], async cluster =>
         {

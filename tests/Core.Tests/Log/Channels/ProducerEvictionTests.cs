@@ -15,7 +15,7 @@ public sealed class ProducerEvictionTests
 
     private readonly LiveChannel _channel = new(limits: Limits);
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(null)]
     [InlineData("gw-0123456789abcdef-")]
     [InlineData("fw-0123456789abcdef-")]

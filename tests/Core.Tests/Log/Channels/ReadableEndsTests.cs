@@ -32,7 +32,7 @@ public sealed class ReadableEndsTests
         }
     }).AssertHolds(300);
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void One_transaction_that_stays_open_keeps_no_memory_of_the_many_beside_it()
     {
         var ends = new ReadableEnds();

@@ -13,10 +13,10 @@ namespace Baton.Core.Tests.Log.Channels;
 /// </summary>
 public sealed class ReplayProperties
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_machine_replayed_from_the_log_equals_the_live_one() => Check(channel => channel.Replay().Describe() == channel.Machine.Describe());
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Two_machines_that_stand_at_the_same_place_prepare_the_same() => Check(channel =>
     {
         channel.AtMs += 86_400_000;
@@ -25,11 +25,11 @@ public sealed class ReplayProperties
             && Text(live.PrepareBegin(new BeginTransactionRequest(), later)) == Text(replayed.PrepareBegin(new BeginTransactionRequest(), later));
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void No_transaction_is_open_from_before_a_forced_configuration() => Check(channel =>
         channel.Log.FindLastIndex(IsForced) is var at && channel.Machine.OpenTransactions.All(t => channel.IndexOf(t.BeginLsn) > at));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Every_commit_in_the_log_names_a_begin_of_the_same_transaction_that_nothing_ended_before() => Check(channel =>
         channel.Log.Index().Where(r => r.Item.Type == WalRecordType.TxnCommit).All(commit =>
         {
@@ -39,7 +39,7 @@ public sealed class ReplayProperties
                 && !between.Any(r => IsForced(r) || (r.TxnId == b.TxnId && r.Type is not WalRecordType.TxnBody));
         }));
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void A_records_source_is_what_the_role_at_its_place_allows() => Check(channel =>
     {
         var machine = new ChannelMachine("b", "b-0", RandomRequests.Low);
@@ -78,7 +78,7 @@ public sealed class ReplayProperties
         return true;
     });
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void The_former_source_alone_hears_of_the_force_that_left_it_until_the_channel_is_secondary_again() => Check(channel =>
     {
         var machine = new ChannelMachine("b", "b-0", RandomRequests.Low);

@@ -5,7 +5,7 @@ namespace Baton.Core.Tests.Log.Retention;
 
 public sealed class LastRecordDiffTests
 {
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(3)]
     [InlineData(100)]
     public void Two_logs_differ_exactly_if_they_read_as_different_dictionaries_with_any_bound_on_keys(int maxKeys)

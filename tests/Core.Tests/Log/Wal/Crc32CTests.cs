@@ -4,7 +4,7 @@ namespace Baton.Core.Tests.Log.Wal;
 
 public sealed class Crc32CTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Input_of_every_length_has_the_checksum_that_the_polynomial_gives_bit_by_bit()
     {
         var bytes = new byte[26_000];

@@ -51,7 +51,7 @@ public sealed class LogTailTests
         Assert.Equal(new ConsumerLag(501, 0), tail.LagAt(501, [], index, 0));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public void Lag_is_exact_at_zero_and_near_the_end_and_never_too_low()
     {
         for (var seed = 0; seed < 100; seed++)

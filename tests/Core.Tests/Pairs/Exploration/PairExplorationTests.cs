@@ -10,7 +10,8 @@ public sealed class PairExplorationTests(ITestOutputHelper output)
     [InlineData(Attached, 3)]
     [ExtraData(Switched, 3)]
     [ExtraData(Reattached, 3)]
-    [InlineData($"{Reattached}, {Protected}, {Switched}", 2)]
+    [InlineData($"{Reattached}, {Protected}, {Switched}", 1)]
+    [ExtraData($"{Reattached}, {Protected}, {Switched}", 2)]
     public void Every_order_of_events_keeps_every_property(string start, int depth) => Explore(start, depth);
 
     [Theory, Tier(Tier.Nightly)]

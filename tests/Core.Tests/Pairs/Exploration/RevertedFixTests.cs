@@ -56,12 +56,12 @@ public sealed class RevertedFixTests(ITestOutputHelper output)
     [InlineData("36982523: a replaced primary counts as one that has handed over", Attached, Checks.NoStaleReads)]
     [InlineData("36982523: a primary that has handed over counts as replaced", Attached, Checks.NoStaleReads)]
     [InlineData("a take-back counts from its own epoch", Switched, Checks.LaterWins)]
-    [InlineData("a disowned secondary promotes itself", Protected, Checks.Lossless)]
-    [InlineData("an override forgets the witness that it could not write", Protected, Checks.Lossless)]
+    [ExtraData("a disowned secondary promotes itself", Protected, Checks.Lossless)]
+    [ExtraData("an override forgets the witness that it could not write", Protected, Checks.Lossless)]
     [InlineData("only a former primary can find a promotion", Attached, Outcomes.EndAsOne)]
     [InlineData("a primary does not know its secondary's highest epoch", Reattached, Checks.LaterWins)]
-    [InlineData("an update that was accepted earlier ends a supersession", Protected, Checks.LaterWins)]
-    [InlineData("a failback counts as a switchover", Protected, Checks.OffsetsOnce)]
+    [ExtraData("an update that was accepted earlier ends a supersession", Protected, Checks.LaterWins)]
+    [ExtraData("a failback counts as a switchover", Protected, Checks.OffsetsOnce)]
     public void It_finds_a_bug_that_is_put_back(string bug, string start, string property)
     {
         var findings = new Explorer(Bugs[bug]).Explore(start, depth: 2, stopAt: property);
@@ -69,7 +69,7 @@ public sealed class RevertedFixTests(ITestOutputHelper output)
         output.WriteLine(Assert.Single(findings, finding => finding.Property == property).ToString());
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("only a primary that has heard of its successor can be promoted", Outcomes.Survives, "a: Primary, epoch 0")]
     [InlineData("a rival that has detached this cluster is not reported", Outcomes.Reported, "a: Standalone, epoch 0")]
     public void It_finds_the_failures_of_a_former_primary_that_never_heard_of_the_promotion(string bug, string property, string former)

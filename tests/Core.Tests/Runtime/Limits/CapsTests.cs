@@ -39,7 +39,7 @@ public sealed class CapsTests
 
     public static TheoryData<string> CaseNames => [.. Cases.Keys];
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [MemberData(nameof(CaseNames))]
     public void A_limit_accepts_its_value_and_is_named_in_the_error_for_one_more(string name)
     {

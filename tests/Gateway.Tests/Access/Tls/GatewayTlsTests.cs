@@ -86,7 +86,7 @@ public sealed class GatewayTlsTests : IDisposable
         Assert.False(await gateway.HasReportedAsync());
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Both_listeners_reload_their_certificate_and_the_metric_follows()
     {
         using NewCertificate first = new("127.0.0.1"), renewed = new("127.0.0.1", toDay: 5);

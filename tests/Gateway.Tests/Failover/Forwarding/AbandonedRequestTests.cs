@@ -23,7 +23,7 @@ public sealed class AbandonedRequestTests
     private const string Messages = "/channels/ch/messages";
     private const string Abandoned = "baton_gateway_requests_total{code=\"abandoned\"} 1";
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_client_that_reads_nothing_is_disconnected_and_its_request_counts_as_abandoned(bool isChunked)

@@ -7,7 +7,7 @@ namespace Baton.Gateway.Tests.Runtime.Processes;
 [RealTime("A child process")]
 public sealed class AzureMonitorTests
 {
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task What_a_gateway_counted_is_there_when_it_has_stopped()
     {
         await using var insights = await InsightsReceiver.StartAsync();

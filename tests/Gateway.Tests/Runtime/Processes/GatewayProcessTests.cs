@@ -43,7 +43,7 @@ public sealed class GatewayProcessTests
         Assert.Empty(gateway.Output);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task After_SIGTERM_it_holds_a_request_for_the_hold_time_responds_with_503_and_ends_with_exit_code_0()
     {
         await using var gateway = GatewayProcess.Start(("Gateway:HoldMs", "1000"));

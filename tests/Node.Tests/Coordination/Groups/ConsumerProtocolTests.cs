@@ -203,7 +203,7 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
         Assert.Equal((before[0].TopicId, 4), (consumer.Owned[0].TopicId, consumer.Partitions.Length));
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_member_keeps_its_partitions_under_a_far_higher_epoch_when_RPO_0_ends_without_the_secondary()
     {
         await using var a = await StartAsync(1, ("Cluster:Id", "a"));

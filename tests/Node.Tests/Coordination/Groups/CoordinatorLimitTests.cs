@@ -116,7 +116,7 @@ public sealed class CoordinatorLimitTests(NodeFixture fixture) : IClassFixture<N
         await Eventually.HoldsAsync(() => a.State.Groups["g"].Members.IsEmpty, "the member has expired");
     }
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Status_warns_of_many_recent_groups_and_at_the_limit_newcomers_are_rejected_for_a_week()
     {
         await using var a = await StartAsync(fixture, 1, ("Node:SnapshotEveryRecords", "1000000"));

@@ -10,7 +10,7 @@ namespace Baton.Node.Tests.Log.Messages;
 
 public sealed class BadRequestTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("")]
     [InlineData("{")]
     [InlineData("null")]

@@ -11,7 +11,7 @@ public sealed class ChannelMetricsExportTests(AzureNodeFixture fixture) : IClass
 {
     [Theory]
     [InlineData("", 1)]
-    [InlineData("true", 2)]
+    [ExtraData("true", 2)]
     [RealTime("The node is a child process")]
     public async Task Azure_Monitor_gets_a_series_for_each_channel_only_on_request_and_a_collector_always(string setting, int series)
     {

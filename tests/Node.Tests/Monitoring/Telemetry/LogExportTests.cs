@@ -8,7 +8,7 @@ public sealed class LogExportTests(AzureNodeFixture fixture) : IClassFixture<Azu
 {
     [Theory]
     [InlineData("")]
-    [InlineData("Information")]
+    [ExtraData("Information")]
     [RealTime("The node is a child process")]
     public async Task A_stopping_node_sends_its_audit_trail_and_its_last_warning_and_more_only_on_request(string level)
     {

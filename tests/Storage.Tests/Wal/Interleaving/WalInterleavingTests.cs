@@ -10,7 +10,7 @@ public sealed class WalInterleavingTests
 {
     [Theory, Tier(Tier.Gate)]
     [InlineData(0)]
-    [InlineData(1)]
+    [ExtraData(1)]
     [ExtraData(2)]
     [ExtraData(3)]
     public async Task Whatever_the_order_of_the_calls_acknowledged_records_stay_and_no_record_comes_twice(int block)

@@ -19,7 +19,7 @@ public sealed class IncrementalCheckpointTests
     public IncrementalCheckpointTests(ITestOutputHelper output) => (_storage, _output) = (new CountedBlocks(_model.Direct()), output);
 
     // A node leads a third of a cluster's partitions, and all of them after two failures.
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(34, 100, 34, 800)]
     [InlineData(334, 0, 2, 600)]
     [ExtraData(334, 100, 34, 6_000)]

@@ -14,7 +14,7 @@ public sealed class JournalInterleavingTests
     public Task Whatever_the_order_of_the_calls_acknowledged_records_stay_and_fenced_ones_never_appear()
     {
         var given = Environment.GetEnvironmentVariable("BATON_SCHEDULES");
-        return RunAsync(int.TryParse(given, CultureInfo.InvariantCulture, out var wanted) ? wanted : Sampled.Count(400, all: 2_000));
+        return RunAsync(int.TryParse(given, CultureInfo.InvariantCulture, out var wanted) ? wanted : Sampled.Count(200, all: 2_000));
     }
 
     [Theory]

@@ -101,7 +101,7 @@ public sealed class SpillTests
         await node.Node.WaitAsync(() => node.Node.FailingJobs is [] && disk.Files.IsEmpty, step: TimeSpan.FromSeconds(10));
     }
 
-    [Theory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_successor_flushes_a_backlog_of_four_times_its_memory_in_one_pass_within_that_memory(bool hasDisk)

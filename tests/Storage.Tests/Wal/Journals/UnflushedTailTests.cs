@@ -37,7 +37,7 @@ public sealed class UnflushedTailTests
         Assert.Null(next.Writer.Unflushed.Backlog);
     }
 
-    [Fact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Neither_a_successor_nor_a_starting_node_scans_the_blocks_of_busy_partitions()
     {
         await using var first = new JournalNode(_storage);
