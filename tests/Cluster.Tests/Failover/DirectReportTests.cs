@@ -29,7 +29,7 @@ public sealed class DirectReportTests
         Assert.Empty(reports.Requests);
     });
 
-    [Theory, Tier(Tier.Nightly)]
+    [Theory]
     [ExtraData(false)]
     [InlineData(true)]
     public Task A_node_has_a_silent_leader_replaced(bool areDown) => RunAsync(nodes: 2, [], async (cluster, leader) =>

@@ -16,7 +16,7 @@ public sealed class ReusedSequenceTests
 {
     private const string Topic = "topics/t/partitions/0/messages", Channel = "channels/t-0/messages", Producer = "shop;1";
 
-    [Theory, Tier(Tier.Nightly)]
+    [Theory]
     [InlineData(Topic)]
     [InlineData(Channel)]
     public Task Only_equal_messages_are_a_retry_also_after_a_failover(string path) =>
@@ -31,7 +31,7 @@ public sealed class ReusedSequenceTests
             await AssertOnlyRetryPassesAsync(s.Cluster.A, path);
         });
 
-    [Theory, Tier(Tier.Nightly)]
+    [Theory]
     [InlineData(Topic)]
     [InlineData(Channel)]
     public Task A_promoted_secondary_tells_them_apart(string path) => Pair.RunAsync(Pair.Plan, async pair =>

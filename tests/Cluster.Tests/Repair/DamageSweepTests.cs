@@ -7,7 +7,7 @@ namespace Baton.Cluster.Tests.Repair;
 /// <para>
 /// Each case starts from a copy of the scene's storage, with or without the nodes' disks, in which one blob or row is deleted, cut short or
 /// partly zeroed. <c>baton repair --yes</c> must succeed, and lose only what it names. The nightly run tries about 900 cases, and the gate
-/// two for each kind of blob or row. A pair is damaged at either cluster, and must lose nothing. The gate tries only its journals and its
+/// one for each kind of blob or row. A pair is damaged at either cluster, and must lose nothing. The gate tries only its journals and its
 /// metadata's segments.
 /// </para>
 /// </summary>

@@ -29,7 +29,7 @@ public sealed class KilledControlPlaneTests(SharedPromotableCluster shared)
     /// <summary>Where the control plane dies after one of these, a leader dies too: of the one channel and the other in turn.</summary>
     private static readonly string[] Activities = ["PromoteChannels", "CompletePromotion"];
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_control_plane_and_a_node_killed_at_the_first_step_of_a_promotion_end_as_if_nothing_had_died() =>
         KillAtAsync(Steps[..1]);
 

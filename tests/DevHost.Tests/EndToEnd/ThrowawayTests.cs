@@ -18,7 +18,7 @@ public sealed class ThrowawayTests : IDisposable
         Directory.Delete(_project, recursive: true);
     }
 
-    [Fact, Tier(Tier.Gate), Needs(Tool.Linux)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Linux)]
     public async Task Two_run_at_once_watch_no_files_and_leave_nothing_after_a_closed_pipe_or_a_killed_parent()
     {
         await File.WriteAllTextAsync(Path.Combine(_project, "appsettings.json"), "not for Baton");

@@ -22,7 +22,7 @@ public sealed class ClientSetupTests : IDisposable
 
     public void Dispose() => _host.Dispose();
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task After_a_default_deployment_the_CLI_and_a_Kafka_client_work()
     {
         _host.Variables["BATON_GATEWAY_URL"] = "http://127.0.0.1";

@@ -55,7 +55,7 @@ public sealed class CurrentTopicsTests
         Assert.Equal([KafkaError.LeaderNotAvailable], await idle.ErrorsAsync(new MetadataRequest([new(Topic)], false)));
     });
 
-    [Theory, Tier(Tier.Nightly)]
+    [Theory]
     [InlineData("behind")]
     [InlineData("read-only")]
     [InlineData("superseded")]

@@ -50,7 +50,7 @@ public sealed class OlderPeerTests
             Assert.Empty((await newer.MirrorAsync()).Problems);
         });
 
-    [Theory, Tier(Tier.Nightly)]
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public Task The_previous_release_is_mirrored_with(bool isPrimaryOlder) => Pair.RunAsync(Pair.Plan, async pair =>

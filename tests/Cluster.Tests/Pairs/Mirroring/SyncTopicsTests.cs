@@ -44,7 +44,7 @@ public sealed class SyncTopicsTests(ITestOutputHelper output)
         await cluster.ExpectAsync("status -c b", 0, "but RPO 0 needs a secondary.");
     });
 
-    [Fact, Tier(Tier.Nightly)]
+    [Fact]
     public Task The_choice_survives_a_switchover_a_promotion_and_a_failback() => RunAsync(async (cluster, _, _) =>
     {
         var pair = cluster.Pair;
