@@ -126,6 +126,7 @@ internal static class UpCommand
         if (ServerEnvironment.Current.Misspellings(fromFile) is { Count: > 0 } misspellings)
         {
             Console.Error.WriteLine(string.Join(Environment.NewLine, misspellings));
+            Console.Error.WriteLine("If such a name is your application's, start in another folder, or in a shell without that variable.");
             return Task.FromResult(Edge.Hosting.Startup.WrongSettings);
         }
 

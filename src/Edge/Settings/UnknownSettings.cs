@@ -10,12 +10,6 @@ public static class UnknownSettings
     /// <summary>The templates of 0.11.0 set it to true, and this release must start under them. The next one can refuse it.</summary>
     private const string SetByPreviousTemplates = "Cluster:RequireNodeSecret";
 
-    /// <summary>A name that is shorter or longer than a known one by more than this is another word, such as Key beside KeyFile.</summary>
-    private const int MaxMissedLetters = 2;
-
-    /// <summary>One letter makes another word of a shorter name, such as Ip beside Id, or Uri beside Url.</summary>
-    private const int ShortestMisspelling = 4;
-
     /// <summary>Call it after the values are trimmed.</summary>
     /// <exception cref="OptionsValidationException">It has the lines of <see cref="Problems"/>.</exception>
     public static void RejectUnknownSettings(this IConfiguration configuration)
@@ -41,12 +35,11 @@ public static class UnknownSettings
         && KnownSettings.BySection.TryGetValue(section, out var known)
         && !known.Contains(name, StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Whether <paramref name="key"/> is unknown, and only a few letters from a setting of its section.</summary>
+    /// <summary>Whether <paramref name="key"/> is unknown, and a typo of a setting of its section.</summary>
     public static bool IsMisspelt(string key) =>
         IsUnknown(key)
-        && key.Split(':', 2) is [var section, { Length: >= ShortestMisspelling } name]
-        && Spelling.Closest(name, KnownSettings.BySection[section]) is { } meant
-        && Math.Abs(meant.Length - name.Length) <= MaxMissedLetters;
+        && key.Split(':', 2) is [var section, var name]
+        && KnownSettings.BySection[section].Any(known => Spelling.IsTypo(name, known));
 
     private static bool IsLeftover(string key, string value) =>
         key.Equals(SetByPreviousTemplates, StringComparison.OrdinalIgnoreCase)

@@ -11,7 +11,7 @@ public sealed class LifeTests
     /// <summary>A multiple of eight, so that each night has every shape equally often, with and without procedures.</summary>
     private const int LivesPerNight = 40;
 
-    /// <summary>These two take as long as the other eight together, and run only at night.</summary>
+    /// <summary>These two take almost as long as the other eight together, and run only at night.</summary>
     private static readonly int[] LongSeeds = [5, 6];
 
     public static TheoryData<int> FixedSeeds { get; } = [.. FixedLives.All.Select(life => life.Seed).Except(Sampled.All ? [] : LongSeeds)];

@@ -31,16 +31,21 @@ public sealed class InheritanceTests : IDisposable
     [InlineData("Oidc__Authority=https://issuer.example Oidc__Scope=openid")]
     [InlineData("Kafka__BootstrapServers=x Kafka__Host=x Kafka__Key=x Kafka__CaFile=x Kafka__Password=x Gateway__Url=x Cluster__Name=x")]
     [InlineData("Gateway__Ip=x Node__Ip=x Hooks__Uri=x")]
+    [InlineData("Kafka__Brokers=x Kafka__BrokerList=x Kafka__BrokerUrl=x Kafka__BrokerUrls=x Kafka__MaxPollMs=1")]
     public void Servers_do_not_get_an_applications_variables(string variables) =>
         Assert.Empty(new ServerEnvironment(Parse(variables)).With(Parse("")));
 
     [Fact]
     public void Misspelt_settings_are_told_from_an_applications_keys()
     {
-        var user = new ServerEnvironment(Parse("Wal__LowLatancy=true Wal__PaceMs=5 Kafka__GroupId=shop"));
+        var user = new ServerEnvironment(Parse("Wal__LowLatancy=true Wal__PaceMs=5 Kafka__GroupId=shop Node__DrainTimeout=1"));
 
         string[] expected =
-            ["Kafka:Prot is not a setting. Did you mean Kafka:Port?", "Wal:LowLatancy is not a setting. Did you mean Wal:LowLatency?"];
+        [
+            "Kafka:Prot is not a setting. Did you mean Kafka:Port?",
+            "Node:DrainTimeout is not a setting. Did you mean Node:DrainTimeoutMs?",
+            "Wal:LowLatancy is not a setting. Did you mean Wal:LowLatency?",
+        ];
         Assert.Equal(expected, user.Misspellings(Parse("Kafka__Prot=1")));
         Assert.Equal("Kafka__GroupId", Assert.Single(user.ApplicationVariables()));
     }

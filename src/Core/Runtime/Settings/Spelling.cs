@@ -28,6 +28,21 @@ public static class Spelling
             .FirstOrDefault();
     }
 
+    /// <summary>
+    /// Whether <paramref name="typed"/> is so close to <paramref name="name"/> that it is hardly another word, as Ip is beside Id, or
+    /// Brokers beside BrokerIds. Case is ignored.
+    /// </summary>
+    public static bool IsTypo(string typed, string name)
+    {
+        var allowed = typed.Length switch
+        {
+            < 4 => 0,
+            < 12 => 1,
+            _ => 2,
+        };
+        return Edits(Letters(typed), Letters(name)) <= allowed;
+    }
+
     private static string Letters(string name) => name.TrimStart('-').ToUpperInvariant();
 
     private static int? Rank(string word, string name, int allowed)
