@@ -18,7 +18,7 @@ internal static class InheritanceRule
     private static readonly string[] Settings =
     [
         "Cdc:*", "Cluster:*", "Follow:*", "Gateway:*", "Kafka:*", "Metadata:*", "Mirror:*", "Node:*", "Oidc:*", "Replicas:*", "Tls:*",
-        "Wal:*", "Storage:MaxConnections", "AzureMonitor:PerChannelMetrics",
+        "Wal:*", "Storage:Max*", "AzureMonitor:PerChannelMetrics",
     ];
 
     /// <summary>The control plane's settings, and the log levels, which every application's file has.</summary>

@@ -47,6 +47,7 @@ public sealed class InheritanceTests : IDisposable
             "Wal:LowLatancy is not a setting. Did you mean Wal:LowLatency?",
         ];
         Assert.Equal(expected, user.Misspellings(Parse("Kafka__Prot=1")));
+        Assert.Single(new ServerEnvironment(Parse("Storage__MaxConections=5")).Misspellings(fromFile: null));
         Assert.Equal("Kafka__GroupId", Assert.Single(user.ApplicationVariables()));
     }
 

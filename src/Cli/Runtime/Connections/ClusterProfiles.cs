@@ -141,8 +141,7 @@ internal sealed record ClusterProfiles(string? Current, IReadOnlyDictionary<stri
     {
         try
         {
-            Directory.CreateDirectory(System.IO.Path.GetDirectoryName(Path)!);
-            using var locked = FileInUse.Lock($"{Path}.lock");
+            using var locked = Lock();
             var changed = change(Read());
             var json = JsonSerializer.SerializeToUtf8Bytes(changed, Indented);
             FileInUse.Retry(() => OwnerOnlyFile.Write(Path, json));
@@ -154,6 +153,21 @@ internal sealed record ClusterProfiles(string? Current, IReadOnlyDictionary<stri
             throw new CannotLookException(
                 SettingText.Line(PathVariable, Path, $"this file cannot be written ({e.Message.TrimEnd('.')})."),
                 $"Set {PathVariable} to another path.");
+        }
+    }
+
+    private static FileStream Lock()
+    {
+        var lockFile = $"{Path}.lock";
+        Directory.CreateDirectory(System.IO.Path.GetDirectoryName(lockFile)!);
+        try
+        {
+            return FileInUse.Lock(lockFile);
+        }
+        catch (IOException) when (File.Exists(lockFile))
+        {
+            throw new CannotLookException(
+                Printable.Plain($"Another command is changing the list of clusters in {Path}."), "Run this one again when it has ended.");
         }
     }
 
