@@ -61,7 +61,7 @@ public sealed class LoginCommandTests
         s.Person.Input = [];
         await s.ExpectAsync($"login {GatewayA} --user ann", 2, "No password");
 
-        Assert.Empty(s.FilesWith(""));
+        Assert.Equal([$"{s.Person.ProfilesFile}.lock"], s.FilesWith(""));
     });
 
     [Fact]
